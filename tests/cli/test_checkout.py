@@ -31,7 +31,7 @@ def edit(inventory, name="hosts.yml", text="second\n", committed=True):
         commit(inventory.parent)
 
 
-def cured_by_its_advice(inventory, deployed):
+def suggested_fix_works(inventory, deployed):
     subprocess.run(checkout.staleness(inventory, deployed).rpartition(": ")[2], shell=True, check=True, capture_output=True)
     return checkout.staleness(inventory, deployed) == ""
 
@@ -41,7 +41,7 @@ def test_a_clone_without_the_deployed_commit_is_stale_until_it_pulls(anna, ben):
     commit(anna.parent)
     deployed = checkout.describe(anna)
     git(ben, "fetch", "--quiet")
-    assert cured_by_its_advice(ben, deployed)
+    assert suggested_fix_works(ben, deployed)
     edit(ben, committed=False)
     assert checkout.staleness(ben, deployed) == "", "his own edits come on top"
 
@@ -62,7 +62,7 @@ def test_uncommitted_changes_stop_others_until_they_are_pushed(anna, ben):
     git(anna, "add", "vault.yml")
     git(anna, "commit", "--quiet", "--message=Rotate")
     commit(anna.parent)
-    assert cured_by_its_advice(ben, deployed) and checkout.reminder(anna) == ""
+    assert suggested_fix_works(ben, deployed) and checkout.reminder(anna) == ""
 
 
 def test_an_old_commit_with_the_deployed_files_does_not_hide_a_revert(anna, ben):
@@ -88,13 +88,13 @@ def test_a_rebase_and_a_squash_pass_but_dropped_changes_do_not(anna, ben, tmp_pa
     assert checkout.staleness(anna, deployed), "the deploying checkout can go stale too"
 
 
-def test_a_shallow_clone_passes_with_the_same_files_and_is_told_to_deepen_otherwise(anna, tmp_path):
+def test_a_shallow_clone_passes_with_the_same_files_and_must_be_deepened_otherwise(anna, tmp_path):
     edit(anna, committed=False)
     deployed = checkout.describe(anna)
     commit(anna.parent)
     assert checkout.staleness(clone(anna.parent, tmp_path / "same", "--depth=1") / "prod", deployed) == ""
     edit(anna, text="third\n")
-    assert cured_by_its_advice(clone(anna.parent, tmp_path / "newer", "--depth=1") / "prod", deployed)
+    assert suggested_fix_works(clone(anna.parent, tmp_path / "newer", "--depth=1") / "prod", deployed)
 
 
 def test_an_inventory_outside_git_works_until_a_repository_has_deployed(anna, tmp_path):

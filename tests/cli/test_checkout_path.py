@@ -1,4 +1,4 @@
-"""The checkout may lie where people put it: in folders with spaces, quotes and letters of their language."""
+"""The checkout works from a path with spaces, quotes and non-ASCII letters."""
 
 import os
 import subprocess
@@ -9,7 +9,7 @@ import pytest
 from loaded_ansible import ROOT
 from programs import succeeded, write_program
 
-#: How pip begins a program whose interpreter's path is no word for the kernel.
+#: The launcher that pip writes when the interpreter's path cannot be used in a shebang.
 PROGRAM = """#!/bin/sh
 '''exec' "{python}" "$0" "$@"
 ' '''
@@ -21,7 +21,7 @@ sys.exit(main())
 
 @pytest.fixture
 def checkout(tmp_path):
-    """This one's files with an environment of their own, which holds the same packages."""
+    """A checkout at such a path, with its own virtualenv that shares this one's packages."""
     place = tmp_path / "Jürgen's 100% Büro" / "holdfast"
     place.mkdir(parents=True)
     for name in ("ansible.cfg", "bin", "cli", "inventories", "playbooks", "plugins", "roles"):
@@ -36,8 +36,8 @@ def checkout(tmp_path):
 
 
 @pytest.mark.parametrize("strategy", ["mitogen_linear", pytest.param("linear", marks=pytest.mark.long)])
-def test_the_secrets_are_made_there(checkout, strategy):
-    """On this machine by its own Python, as preflight does what it looks at here."""
+def test_the_secrets_playbook_runs_from_an_unusual_path(checkout, strategy):
+    """It runs local modules with the checkout's Python, as preflight's local checks do."""
     home = checkout.parent
     subprocess.run(["cp", "-rL", checkout / "inventories/production", home / "mine"], check=True)
     script = 'export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"; exec .venv/bin/ansible-playbook playbooks/secrets.yml -i ../mine'

@@ -15,7 +15,7 @@ from holdfast_cli.lab import main as lab
 from loaded_ansible import ROOT
 
 
-def typed(line: str) -> subprocess.CompletedProcess[str]:
+def run_cli(line: str) -> subprocess.CompletedProcess[str]:
     program, *words = line.split()
     return subprocess.run([sys.executable, ROOT / "bin" / program, *words], capture_output=True, text=True)
 
@@ -33,7 +33,7 @@ def typed(line: str) -> subprocess.CompletedProcess[str]:
     ],
 )
 def test_help_and_unknown_commands(line, code, shown):
-    done = typed(line)
+    done = run_cli(line)
     assert done.returncode == code and shown in done.stdout, done
 
 
@@ -48,7 +48,7 @@ def test_help_and_unknown_commands(line, code, shown):
         ("lab ssh lab-a1 ls -h", "bin/lab ssh lab-a1 ls -h"),
     ],
 )
-def test_the_rest_is_passed_on_unchanged(monkeypatch, line, runs):
+def test_remaining_arguments_are_passed_through_unchanged(monkeypatch, line, runs):
     monkeypatch.setattr(os, "environ", dict(os.environ))
     monkeypatch.setattr(os, "execve", lambda _program, words, _environment: sys.exit(" ".join(words)))
     monkeypatch.setattr(sys, "argv", ["holdfast-deploy", *line.split()])

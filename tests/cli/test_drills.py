@@ -1,4 +1,4 @@
-"""bin/drills: its arithmetic, what it refuses, and what it calls a drill that does not hold. Touches no lab."""
+"""bin/drills: its statistics, limits and refusals. Needs no lab."""
 
 import argparse
 import contextlib
@@ -26,7 +26,7 @@ from runbook_stage import Stage
 
 
 def record(runbook="dr_failover", **changed):
-    """What a drill that went well leaves behind."""
+    """The record of a successful drill."""
     phases = [{"title": "Open", "seconds": 7.0, "ansible_seconds": 1.5}, {"title": "Switch", "seconds": 4.0, "ansible_seconds": 2.0}]
     good = {"runbook": runbook, "verdict": "passed", "reasons": [], "phases": phases, "rto_seconds": 12.0, "rpo_seconds": 0.2}
     return good | {"lost_acked_writes": 0, "lost_acked_after_fault": 0, "refused_seconds": 3.0} | changed
@@ -37,13 +37,13 @@ def drill(runbook="dr_failover", **changed):
 
 
 @pytest.mark.parametrize("runbook", drill_numbers.LIMITS)
-def test_a_good_drill_holds(runbook):
+def test_a_drill_within_its_limits_passes(runbook):
     assert drill_numbers.broken(drill(runbook)) == []
     assert drill_numbers.held([drill(runbook)])
 
 
 @pytest.mark.parametrize(
-    ("runbook", "changed", "said"),
+    ("runbook", "changed", "expected"),
     [
         ("dr_failover", {"rto_seconds": 30.0}, "RTO"),
         ("dr_failover", {"rpo_seconds": 2.0}, "RPO"),
@@ -57,9 +57,9 @@ def test_a_good_drill_holds(runbook):
         ("dr_failback", {"verdict": "interrupted"}, "interrupted"),
     ],
 )
-def test_a_bad_drill_does_not(runbook, changed, said):
+def test_a_failed_unmeasured_or_slow_drill_fails_the_series(runbook, changed, expected):
     bad = drill(runbook, **changed)
-    assert any(said in why for why in drill_numbers.broken(bad)), drill_numbers.broken(bad)
+    assert any(expected in reason for reason in drill_numbers.broken(bad)), drill_numbers.broken(bad)
     assert not drill_numbers.held([drill(), bad, drill()])
 
 
@@ -70,16 +70,16 @@ def test_a_bad_drill_does_not(runbook, changed, said):
         ("dr_failback", {"refused_seconds": 9.9, "rto_seconds": 99.0}),
     ],
 )
-def test_what_has_no_limit_breaks_none(runbook, changed):
+def test_values_without_a_limit_do_not_fail_a_drill(runbook, changed):
     assert drill_numbers.broken(drill(runbook, **changed)) == []
 
 
-def test_no_drill_at_all_holds_nothing():
+def test_an_empty_series_does_not_pass():
     assert not drill_numbers.held([])
     assert "-" in drill_numbers.text([])
 
 
-def test_the_middle_and_the_worst():
+def test_the_table_shows_the_median_and_the_worst_value():
     many = [drill(rto_seconds=seconds) for seconds in (9.0, 30.0, 10.0, 12.0)] + [drill(rto_seconds=None), drill("dr_failback")]
     rows = {what: (mid, worst, limit) for what, mid, worst, limit in drill_numbers.table(many)}
     assert rows["dr_failover: RTO, in seconds"] == (11.0, 30.0, 30.0)
@@ -89,25 +89,25 @@ def test_the_middle_and_the_worst():
     assert any(line.split() == ["dr_failover:", "RTO,", "in", "seconds", "11.0", "30.0", "30"] for line in text.splitlines()), text
 
 
-def test_a_line_names_every_number_and_ansible_s_part():
+def test_the_summary_line_has_every_result_and_ansibles_overhead():
     line = drill_numbers.line(drill(lost_acked_writes=3, lost_acked_after_fault=1))
     assert line == (
         "dr_failover: RTO 12, RPO 0.2, lost 4, refused 3; Ansible overhead 3.5 s; phases (total/overhead): Open 7.0/1.5, Switch 4.0/2.0"
     )
 
 
-def test_json_says_the_same(tmp_path, capsys):
+def test_the_json_output_matches_the_text(tmp_path, capsys):
     place = tmp_path / "drills.json"
     bad = drill("dr_failback", refused_seconds=11.0)
     drills._end([drill(), bad], argparse.Namespace(keys=5, writes_per_second=200, json=place))
-    said = json.loads(place.read_text())
-    assert (said["held"], said["keys"], said["writes_per_second"]) == (False, 5, 200)
-    assert [bool(one["broken"]) for one in said["drills"]] == [False, True]
+    output = json.loads(place.read_text())
+    assert (output["held"], output["keys"], output["writes_per_second"]) == (False, 5, 200)
+    assert [bool(one["broken"]) for one in output["drills"]] == [False, True]
     assert re.search("x-dr_failback: .*: 11, limit 10", capsys.readouterr().out)
 
 
 @pytest.mark.parametrize("bad", [{}, {"runbook": "dr_failover"}, record(runbook="dr_follow"), {**record(), "phases": None}])
-def test_a_record_of_something_else_is_refused(bad):
+def test_an_invalid_or_unrelated_record_is_refused(bad):
     with pytest.raises(ValueError, match="not the record"):
         drill_numbers.read(bad, "x")
 
@@ -117,23 +117,23 @@ def test_a_record_of_something_else_is_refused(bad):
     [["--count", "0"], ["--count", "ten"], ["--count", "1001"], ["--keys", "-1"], ["--keys", "1e6"], ["--keys", "٣"],
      ["--writes-per-second", "1"], ["--json", "/nowhere/x"], ["--json", "/"], ["more"]],
 )  # fmt: skip
-def test_bad_input_is_refused_before_anything(given):
+def test_invalid_options_are_a_usage_error(given):
     done = subprocess.run([ROOT / "bin" / "drills", *given], capture_output=True, text=True)
     assert done.returncode == 2 and "usage: bin/drills" in done.stderr and done.stdout == ""
 
 
 @pytest.fixture
 def lab(monkeypatch):
-    """A lab that is up and right."""
+    """A fake healthy lab. Returns the health of each region, which tests may change."""
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(machine, "engine_answers", lambda: True)
     monkeypatch.setattr(hosts, "owner", lambda: str(ROOT))
     found = [hosts.Host("a1", "192.0.2.1", "a", "east", True), hosts.Host("d1", "192.0.2.4", "d", "west", True)]
     monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("192.0.2.0/24", "admin", found, "east"))
     monkeypatch.setattr(lab_drill, "READY_SECONDS", 0)
-    said = {"east": "ready", "west": "standby"}
-    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: said[edge.region])
-    return said
+    health = {"east": "ready", "west": "standby"}
+    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: health[edge.region])
+    return health
 
 
 @pytest.mark.parametrize(("home", "standby"), [("east", "west"), ("west", "east")])
@@ -147,7 +147,7 @@ def test_lab_drill_starts_from_the_active_region(lab, home, standby):
     [("a1", {}, "bin/lab repairs"), ("d1", {}, "bin/lab create"), ("", {"state": "fenced"}, "run dr_follow -e to=west")],
 )
 def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix):
-    nodes = {"east": COPY | {"role": "primary", "link": "-"}, "west": COPY | west}
+    nodes = {"east": REPLICA | {"role": "primary", "link": "-"}, "west": REPLICA | west}
     monkeypatch.setattr(hosts, "running", lambda name: name != stopped)
     monkeypatch.setattr(lab_drill, "node_status", lambda _, region: dict.fromkeys("abc", nodes[region]))
     monkeypatch.setattr(lab_drill, "Report", None)  # nothing may start
@@ -157,7 +157,7 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
 
 
 @pytest.mark.long
-def test_lab_drill_runs_both_runbooks_and_does_not_pass_what_no_client_measured(lab, monkeypatch, tmp_path, capsys):
+def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, monkeypatch, tmp_path, capsys):
     """The real runbooks, with stand-ins for their roles and for the lab."""
     stage, environment = Stage(tmp_path / "stage"), playbook.playbook_environment()
     inventory = stage._inventory(tmp_path, ())
@@ -178,7 +178,7 @@ def test_lab_drill_runs_both_runbooks_and_does_not_pass_what_no_client_measured(
 
 
 @pytest.mark.parametrize(
-    ("place", "name", "held", "said"),
+    ("place", "name", "value", "expected"),
     [
         (os, "geteuid", 1000, "needs root"),
         (machine, "engine_answers", False, "no lab on this machine"),
@@ -186,35 +186,35 @@ def test_lab_drill_runs_both_runbooks_and_does_not_pass_what_no_client_measured(
         (hosts, "owner", "/home/someone", "from /home/someone"),
     ],
 )
-def test_no_lab_is_refused(lab, monkeypatch, capsys, place, name, held, said):
-    monkeypatch.setattr(place, name, lambda: held)
+def test_drills_need_root_and_this_checkouts_lab(lab, monkeypatch, capsys, place, name, value, expected):
+    monkeypatch.setattr(place, name, lambda: value)
     assert drills.main([], "") == 1
     out = capsys.readouterr().out
-    assert said in out and "Fix:" in out
+    assert expected in out and "Fix:" in out
 
 
-def test_drills_begin_where_the_lab_began(lab, capsys):
+def test_drills_must_start_in_the_initial_region(lab, capsys):
     lab |= {"east": "fenced", "west": "ready"}
     assert drills.main([], "") == 1
     assert "dr_failback -e to=east" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("east", ["no answer", "starting", "unconfirmed"])
-def test_an_edge_that_is_not_ready_serves_nobody(lab, capsys, east):
+def test_a_region_without_a_ready_edge_is_not_active(lab, capsys, east):
     lab |= {"east": east, "west": "no answer"}
     assert drills.main([], "") == 1
     assert "by no region" in capsys.readouterr().out
 
 
-def test_an_edge_that_missed_one_look_is_looked_at_again(lab, monkeypatch):
+def test_a_failed_health_check_is_retried(lab, monkeypatch):
     monkeypatch.setattr(lab_drill, "READY_SECONDS", 20)
-    looks = iter(["no answer", "ready"])
-    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: next(looks) if edge.region == "east" else "standby")
+    responses = iter(["no answer", "ready"])
+    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: next(responses) if edge.region == "east" else "standby")
     lab_drill.expect(hosts.read_inventory(), "east", lab_drill.Run(Path("x"), record("dr_failback")))
 
 
 @pytest.mark.parametrize("problem", [Problem("the disk is full", "make room"), OSError("no route"), subprocess.TimeoutExpired("ssh", 60)])
-def test_what_stops_the_drills_is_said_and_judged_as_not_held(lab, monkeypatch, capsys, tmp_path, problem):
+def test_an_error_is_reported_and_fails_the_series(lab, monkeypatch, capsys, tmp_path, problem):
     def stop(*_):
         raise problem
 
@@ -227,7 +227,7 @@ def test_what_stops_the_drills_is_said_and_judged_as_not_held(lab, monkeypatch, 
     assert json.loads((tmp_path / "said.json").read_text())["held"] is False
 
 
-def test_numbers_that_cannot_be_written_are_said_without_a_traceback(lab, monkeypatch, capsys, tmp_path):
+def test_an_unwritable_json_file_is_reported_without_a_traceback(lab, monkeypatch, capsys, tmp_path):
     monkeypatch.setattr(drills, "_load", lambda *_: "none")
     monkeypatch.setattr(drills, "_round", lambda *given: given[-1].append(drill()))
     monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))
@@ -237,8 +237,8 @@ def test_numbers_that_cannot_be_written_are_said_without_a_traceback(lab, monkey
     assert "Cause: /dev/full cannot be written: No space left on device" in out and "dr_failover: RTO, in seconds" in out
 
 
-def test_ctrl_c_waits_for_what_the_runbook_then_puts_in_order(tmp_path):
-    """As a terminal does it: the signal goes to the command and to what it runs."""
+def test_ctrl_c_waits_for_the_runbooks_cleanup(tmp_path):
+    """Signals the whole process group, as a terminal does."""
     runbook = "import atexit, time; atexit.register(lambda: (time.sleep(1), open('ended', 'w'))); open('begun', 'w'); time.sleep(60)"
     command = f"""
 import sys
@@ -251,7 +251,7 @@ Report("x", 1, Path(".")).stream([sys.executable, "-c", {runbook!r}], print)
         [sys.executable, "-c", command],
         cwd=tmp_path,
         start_new_session=True,
-        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # tests in the background of a shell were told to ignore it
+        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # a shell's background jobs ignore SIGINT
         stderr=subprocess.PIPE,
         text=True,
     )
@@ -259,44 +259,44 @@ Report("x", 1, Path(".")).stream([sys.executable, "-c", {runbook!r}], print)
     while not (tmp_path / "begun").exists() and time.monotonic() < end:
         time.sleep(0.05)
     os.killpg(process.pid, signal.SIGINT)
-    said = process.communicate(timeout=60)[1]
-    assert "KeyboardInterrupt" in said and (tmp_path / "ended").exists(), said
+    output = process.communicate(timeout=60)[1]
+    assert "KeyboardInterrupt" in output and (tmp_path / "ended").exists(), output
 
 
 @pytest.mark.parametrize(
-    ("runbook", "region", "said", "active", "ending"),
+    ("runbook", "region", "health", "active", "ending"),
     [
         ("dr_failover", "west", {"east": "ready"}, "east", "-e accept_unfenced=east"),
         ("dr_failover", "east", {"east": "standby", "west": "no answer"}, "no region", "-e accept_unfenced=west"),
         ("dr_failback", "east", {"east": "ready", "west": "ready"}, "east and west", "-e reason=lab-repair"),
     ],
 )
-def test_the_wrong_region_after_a_drill_stops_all(lab, runbook, region, said, active, ending):
-    lab |= said
+def test_the_wrong_active_region_after_a_drill_stops_the_series(lab, runbook, region, health, active, ending):
+    lab |= health
     with pytest.raises(Problem, match=f"by {active};") as problem:
         lab_drill.expect(hosts.read_inventory(), region, lab_drill.Run(Path("x"), record(runbook)))
     assert f"run {runbook} -e to={region}" in problem.value.cure and problem.value.cure.endswith(ending)
 
 
-COPY = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seconds": 0.4}
+REPLICA = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seconds": 0.4}
 
 
 @pytest.mark.parametrize(
-    ("role", "node", "holds"),
+    ("role", "node", "expected"),
     [
-        ("replica", COPY, True),
-        ("replica", {**COPY, "lag_seconds": 2.5}, False),
-        ("replica", {**COPY, "lag_seconds": None}, False),
-        ("replica", {name: held for name, held in COPY.items() if name != "lag_seconds"}, False),
-        ("replica", {**COPY, "link": "-"}, False),
-        ("replica", {**COPY, "keys": 4}, False),
-        ("primary", {**COPY, "role": "primary", "link": "-", "lag_seconds": None}, True),
-        ("primary", {**COPY, "role": "primary", "link": "up"}, False),
+        ("replica", REPLICA, True),
+        ("replica", {**REPLICA, "lag_seconds": 2.5}, False),
+        ("replica", {**REPLICA, "lag_seconds": None}, False),
+        ("replica", {name: value for name, value in REPLICA.items() if name != "lag_seconds"}, False),
+        ("replica", {**REPLICA, "link": "-"}, False),
+        ("replica", {**REPLICA, "keys": 4}, False),
+        ("primary", {**REPLICA, "role": "primary", "link": "-", "lag_seconds": None}, True),
+        ("primary", {**REPLICA, "role": "primary", "link": "up"}, False),
     ],
 )
-def test_which_nodes_are_in_step(lab, monkeypatch, role, node, holds):
+def test_in_sync_checks_the_link_the_lag_and_the_key_count(lab, monkeypatch, role, node, expected):
     monkeypatch.setattr(lab_drill, "node_status", lambda *_: {f"db_g{number}": node for number in (1, 2, 3)})
-    assert lab_drill.in_sync(hosts.read_inventory(), "east", role, 5) is holds
+    assert lab_drill.in_sync(hosts.read_inventory(), "east", role, 5) is expected
 
 
 EVALUATION = regions.EVALUATION + " against the targets"

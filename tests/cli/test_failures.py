@@ -1,4 +1,4 @@
-"""When another program fails, the cause is its own reason, and the fix follows from that reason."""
+"""When an external program fails, its own error is shown as the cause and determines the suggested fix."""
 
 import os
 import shutil
@@ -75,7 +75,7 @@ def test_another_address_range_is_suggested_only_if_this_one_is_in_use(report, f
     assert message in problem.cause and ("HOLDFAST_LAB_PREFIX" in problem.cure) is in_use
 
 
-def test_a_docker_socket_that_may_not_be_opened_is_not_a_missing_lab(failing):
+def test_a_permission_error_on_the_docker_socket_is_not_reported_as_a_missing_lab(failing):
     failing("docker", "dial unix /var/run/docker.sock: connect: permission denied")
     assert "docker.sock" in problem_of(machine.engine_answers).cause
 
@@ -88,8 +88,8 @@ def test_a_host_that_died_is_not_a_slow_boot(failing):
 @pytest.mark.parametrize(("message", "code"), [("Connection reset by peer", 255), ("sudo: sorry, you must have a tty to run sudo", 1)])
 def test_not_every_failure_of_sudo_is_a_wrong_password(failing, message, code):
     failing("ssh", message, code)
-    way = ssh.Way("one", "127.0.0.1", 1, "admin", "", "", over_ssh=True, by_sudo=True, checks_key=True)
-    [host] = ssh.try_password([ssh.Seen(way)], "password")
+    connection = ssh.Way("one", "127.0.0.1", 1, "admin", "", "", over_ssh=True, by_sudo=True, checks_key=True)
+    [host] = ssh.try_password([ssh.Seen(connection)], "password")
     assert message in host.wrong
 
 

@@ -41,7 +41,7 @@ def page():
     return render({"name": "prod"} | KIT)
 
 
-def test_it_fits_80_columns(page):
+def test_the_kit_fits_80_columns(page):
     assert all(len(line) <= 80 and line == line.rstrip() for line in page.splitlines())
 
 

@@ -1,4 +1,4 @@
-"""bin/lab's own logic: what it says when something is wrong, and how it reads a playbook's output. Touches no container."""
+"""bin/lab's error messages and its parsing of playbook output. Needs no containers."""
 
 import io
 import os
@@ -15,7 +15,7 @@ from loaded_ansible import ROOT
 
 @pytest.fixture
 def state(tmp_path, monkeypatch):
-    """A `.lab` of the test's own."""
+    """A temporary `.lab` state directory."""
     monkeypatch.delenv("HOLDFAST_CONTROL_IMAGE", raising=False)
     for name, value in {
         "STATE": tmp_path,
@@ -28,18 +28,18 @@ def state(tmp_path, monkeypatch):
     return tmp_path
 
 
-def test_unknown_command_names_the_cure(capsys):
+def test_an_unknown_command_suggests_a_fix(capsys):
     assert main.main(["bring-up"], "usage") == 2
     assert "Fix:" in capsys.readouterr().out
 
 
-def test_no_root_is_refused_before_anything(monkeypatch, capsys):
+def test_running_without_root_suggests_sudo(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert main.main([], "usage") == 1
     assert capsys.readouterr().out.endswith("\nFix:   sudo bin/lab\n")
 
 
-def test_no_room_is_refused_before_anything(monkeypatch, capsys):
+def test_low_disk_space_is_refused(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(machine.shutil, "disk_usage", lambda _: machine.shutil._ntuple_diskusage(10**12, 10**12, 287 * 10**6))
     assert main.main([], "usage") == 1
@@ -48,7 +48,7 @@ def test_no_room_is_refused_before_anything(monkeypatch, capsys):
 
 
 @pytest.mark.parametrize("name", ["My Projects", "100%", "Anna's"])
-def test_a_folder_in_which_ssh_would_fail_is_refused_before_anything(monkeypatch, capsys, name):
+def test_a_checkout_path_that_would_break_ssh_is_refused(monkeypatch, capsys, name):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(paths, "OWNER", Path(f"/home/anna/{name}/holdfast"))
     assert main.main([], "usage") == 1
@@ -56,7 +56,7 @@ def test_a_folder_in_which_ssh_would_fail_is_refused_before_anything(monkeypatch
     assert f"/home/anna/{name}/holdfast, and the lab cannot work" in out and "Fix:   move the checkout" in out
 
 
-def test_failing_command_becomes_cause_cure_and_log(state, capsys):
+def test_a_failing_command_reports_cause_fix_and_log(state, capsys):
     log = progress.Report("try", 1, state / "log")
     with pytest.raises(progress.Problem) as caught:
         with log.step("Install"):
@@ -67,10 +67,12 @@ def test_failing_command_becomes_cause_cure_and_log(state, capsys):
     assert str(log.log_path) in out and "E: Failed to fetch" in log.log_path.read_text()
 
 
-def test_a_command_that_is_told_to_end_takes_along_what_it_has_started(tmp_path):
-    said = "import pathlib, sys; from holdfast_cli.progress import Report; "
-    said += "Report('try', 1, pathlib.Path(sys.argv[1])).stream(['sh', '-c', 'echo $$; exec sleep 99'], lambda pid: print(pid, flush=True))"
-    process = subprocess.Popen([sys.executable, "-c", said, tmp_path], cwd=ROOT / "cli", stdout=subprocess.PIPE, text=True)
+def test_sigterm_also_ends_the_child_process(tmp_path):
+    script = "import pathlib, sys; from holdfast_cli.progress import Report; "
+    script += (
+        "Report('try', 1, pathlib.Path(sys.argv[1])).stream(['sh', '-c', 'echo $$; exec sleep 99'], lambda pid: print(pid, flush=True))"
+    )
+    process = subprocess.Popen([sys.executable, "-c", script, tmp_path], cwd=ROOT / "cli", stdout=subprocess.PIPE, text=True)
     started = int(process.stdout.readline())
     process.terminate()
     assert process.wait(timeout=60) == 143
@@ -97,10 +99,10 @@ def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
     for act in (lambda r: hosts.make(r, lab, "image"), lambda r: hosts.remove(r, any_owner=False)):
         with pytest.raises(progress.Problem, match=f"from {state}") as caught:
             act(progress.Report("try", 1, state / "log"))
-        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.cure  # no checkout is there
+        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.cure  # the owner's directory is not a checkout
 
 
-def test_lab_of_a_checkout_that_is_gone_makes_room(state, monkeypatch, host_programs):
+def test_the_lab_of_a_deleted_checkout_is_removed(state, monkeypatch, host_programs):
     owners = [f"{state}/gone", ""]
     monkeypatch.setattr(hosts, "owner", lambda: owners.pop(0))
     monkeypatch.setattr(hosts, "docker", lambda *arguments: subprocess.run(["echo", *arguments], capture_output=True, text=True))
@@ -113,7 +115,7 @@ def test_lab_of_a_checkout_that_is_gone_makes_room(state, monkeypatch, host_prog
 
 @pytest.fixture
 def host_programs(tmp_path, monkeypatch):
-    """`docker` and `ssh` of the test's own, which fail as often as their file says; returns that file's directory."""
+    """Fake `docker` and `ssh` that fail as many times as NAME.fails says. Returns their directory."""
     for name in ("docker", "ssh"):
         (tmp_path / name).write_text(
             f'#!/bin/sh\necho "{name} $*" >> {tmp_path}/asked; read left < {tmp_path}/{name}.fails; [ "$left" = 0 ] && exit 0\n'
@@ -125,16 +127,16 @@ def host_programs(tmp_path, monkeypatch):
     return tmp_path
 
 
-def test_a_host_is_made_when_it_has_booted_and_answers_ssh(state, host_programs):
+def test_a_host_is_ready_once_it_has_booted_and_accepts_ssh(state, host_programs):
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
     (host_programs / "ssh.fails").write_text("2\n")
     hosts._wait_until_usable(lab, lab.hosts[0])
-    asked = (host_programs / "asked").read_text().splitlines()
-    assert "systemctl start multi-user.target" in asked[0] and len(asked) == 4 and asked[-1].endswith("admin@192.0.2.1 true")
+    calls = (host_programs / "asked").read_text().splitlines()
+    assert "systemctl start multi-user.target" in calls[0] and len(calls) == 4 and calls[-1].endswith("admin@192.0.2.1 true")
 
 
 @pytest.mark.parametrize(("program", "cause"), [("docker", "has not started all its services"), ("ssh", "SSH to 192.0.2.1")])
-def test_a_host_that_cannot_be_used_is_named_with_a_cure(state, host_programs, monkeypatch, program, cause):
+def test_an_unusable_host_is_reported_with_a_fix(state, host_programs, monkeypatch, program, cause):
     monkeypatch.setattr(hosts, "SSH_SECONDS", 0)
     (host_programs / f"{program}.fails").write_text("99\n")
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
@@ -143,7 +145,7 @@ def test_a_host_that_cannot_be_used_is_named_with_a_cure(state, host_programs, m
     assert "lab-a1" in caught.value.cause and "docker exec lab-a1" in caught.value.cure and "not there yet" in caught.value.detail
 
 
-def test_no_environment_yet_is_a_cause_and_a_cure(monkeypatch, tmp_path):
+def test_a_missing_virtualenv_is_reported_with_a_fix(monkeypatch, tmp_path):
     monkeypatch.setattr(paths, "VENV", tmp_path)
     with pytest.raises(progress.Problem, match="no Python environment") as caught:
         hosts.read_inventory()
@@ -151,7 +153,7 @@ def test_no_environment_yet_is_a_cause_and_a_cure(monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize("command", ["--help", "nonsense"])
-def test_a_reader_that_has_had_enough_is_no_error(command):
+def test_a_broken_pipe_exits_quietly(command):
     gone, output = os.pipe()
     os.close(gone)
     done = subprocess.run([f"{ROOT}/bin/lab", command], stdout=output, stderr=subprocess.PIPE)
@@ -193,7 +195,7 @@ def test_watcher_reads_plays_changes_and_failed_hosts(state, capsys):
 
 
 def test_the_end_of_a_failed_tasks_output_is_shown():
-    """A build's log begins with what went well; the reason stands at its end."""
+    """A build's error is at the end of its log."""
     result = '{"changed": false, "msg": "Building failed", "stderr": "#1 fine\\n' + "#2 fine\\n" * 50 + 'E: Hash Sum mismatch"}'
     shown = playbook.said(f"[lab-ops1]: FAILED! => {result}")
     assert shown.startswith("[lab-ops1]: FAILED! Building failed\n") and shown.endswith("E: Hash Sum mismatch")
@@ -201,7 +203,7 @@ def test_the_end_of_a_failed_tasks_output_is_shown():
     assert playbook.said("[lab-a1]: FAILED! => {not json") == "[lab-a1]: FAILED! => {not json"
 
 
-def test_round_trip_that_fails_is_a_problem_and_not_a_success(state, monkeypatch):
+def test_a_failed_smoke_test_is_an_error(state, monkeypatch):
     monkeypatch.setattr(smoke_test, "SETTLE_SECONDS", 0.0)
     monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (503, {"error": {"code": "no_quorum"}}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
@@ -209,7 +211,7 @@ def test_round_trip_that_fails_is_a_problem_and_not_a_success(state, monkeypatch
         edges.round_trip(lab)
 
 
-def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
+def test_the_smoke_test_rejects_a_stale_value(state, monkeypatch):
     monkeypatch.setattr(smoke_test, "SETTLE_SECONDS", 0.0)
     monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (200, {"value": "an older one"}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
@@ -218,18 +220,18 @@ def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "expected"),
     [
         (["-i", "inventories/nowhere"], "inventories/nowhere"),
         (["-i", "inventories/lab", "--limit", "lab-z9"], "lab-z9"),
     ],
 )
-def test_unknown_inventory_or_host_stops_the_playbook(arguments, said):
+def test_unknown_inventory_or_host_stops_the_playbook(arguments, expected):
     done = loaded_ansible.playbook("playbooks/site.yml", *arguments)
-    assert done.returncode != 0 and said in done.stdout + done.stderr
+    assert done.returncode != 0 and expected in done.stdout + done.stderr
 
 
-def test_never_two_zones_of_one_region_at_a_time():
+def test_a_rollout_batch_never_has_two_zones_of_one_region():
     def lab(*regions: str) -> hosts.Lab:
         return hosts.Lab("", "", [hosts.Host(str(n), "", "", region, bool(region)) for n, region in enumerate(regions)])
 

@@ -81,7 +81,7 @@ def test_the_vault_is_not_rewritten_with_the_operators_production_password(lab):
     assert lab.variables("-i", ".lab/deployment")["lab-a1"]["vault_app_api_tokens"][-1]["name"] == "billing"
 
 
-def test_an_address_range_in_use_gives_way_to_another(tmp_path):
+def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
     lab = Checkout(tmp_path)
     (tmp_path / "bin/docker").symlink_to("/bin/false")
     create = "inventory.write(); hosts._make_network(Report('test', 1), hosts.Lab('172.30.77.0/24', '', []))"

@@ -1,4 +1,4 @@
-"""A missing program skips a test, except under bin/test. Nothing else does."""
+"""A missing program skips a test, or fails it under bin/test. Other missing files always fail."""
 
 import re
 import shutil
@@ -23,7 +23,7 @@ def test_own_file(tmp_path): open(tmp_path / "restic")
 
 
 @pytest.mark.parametrize(("required", "skipped", "failures"), [("0", {"redis-server", "haproxy", "gdnsd", "restic"}, 2), ("1", set(), 7)])
-def test_outcomes_without_any_program(tmp_path, required, skipped, failures):
+def test_missing_programs_skip_tests_unless_they_are_required(tmp_path, required, skipped, failures):
     for name in ("support", "repositories"):
         (tmp_path / "tests" / name).mkdir(parents=True)
     shutil.copy(missing_programs.__file__, tmp_path / "tests/support")

@@ -70,7 +70,7 @@ def move(home: Path, **variables):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("release", "example"), [("f06a5c5", True), ("78c018f", False)])
-def test_a_clone_has_what_the_state_directory_had(tmp_path, release, example):
+def test_after_the_move_a_clone_has_the_ca_and_the_token(tmp_path, release, example):
     inventory = released(tmp_path, release, example)
     anna, state = inventory.parent, inventory.parent / "holdfast-production"
     before, written = in_use(inventory, anna), contents(inventory)
@@ -113,7 +113,7 @@ def test_an_interrupted_copy_is_not_used_and_is_redone(tmp_path, monkeypatch):
     assert contents(tmp_path) == {tmp_path / "pki" / name: data for name, data in files.items()}
 
 
-def test_only_settings_of_one_line_are_commented_out(tmp_path):
+def test_only_single_line_settings_are_commented_out(tmp_path):
     kept = "pki_ca_file_of_mine: x\npki_ca_key_file: >-\n  /ca.key\ndrill_authorization_file: '{{ a\n  }}'\n"
     (tmp_path / "hosts.yml").write_text(f"pki_ca_file: /ca.pem\n{kept}")
     move_state._unset(tmp_path, ["pki_ca_file", "pki_ca_key_file", "drill_authorization_file"])

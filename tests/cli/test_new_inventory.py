@@ -1,4 +1,4 @@
-"""The generator of an inventory of one file: it asks, and refuses with cause and cure what could not work."""
+"""`holdfast-deploy init`: its prompts, its input validation and the inventory that it writes."""
 
 import io
 import re
@@ -19,7 +19,7 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
 
 
 @pytest.mark.parametrize(
-    ("hosts", "given", "said"),
+    ("hosts", "given", "expected"),
     [
         ([A, B, "a1.example.net,192.0.2.13,east,c"], {}, "2 hosts have the name a1.example.net"),
         ([A, B, "c1.example.net,192.0.2.11,east,c"], {}, "2 hosts have the address 192.0.2.11"),
@@ -69,16 +69,16 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
         ([], {}, "--host"),
     ],
 )
-def test_what_could_not_work_is_refused(tmp_path, monkeypatch, hosts, given, said):
+def test_invalid_input_is_refused_with_cause_and_fix(tmp_path, monkeypatch, hosts, given, expected):
     monkeypatch.setattr(sys, "stdin", io.StringIO())
     with pytest.raises(Problem) as refused:
         init.main(arguments(tmp_path / "mine", hosts, **given), "init")
-    assert said in refused.value.cause and refused.value.cure
+    assert expected in refused.value.cause and refused.value.cure
     assert not (tmp_path / "mine").exists()
 
 
 @pytest.mark.parametrize(
-    ("question", "typed", "meant"),
+    ("question", "typed", "expected"),
     [
         ("host", "IP-10-0-1-5.Example.NET., 10.0.1.5/24, eu-central-1, 1", ("ip-10-0-1-5.example.net", "10.0.1.5", "eu-central-1", "1")),
         ("host", "a1\t192.0.2.11\tGRA11\tUS-ASHBURN-AD-1\r", ("a1", "192.0.2.11", "gra11", "us-ashburn-ad-1")),
@@ -97,17 +97,17 @@ def test_what_could_not_work_is_refused(tmp_path, monkeypatch, hosts, given, sai
         ("backups", "sftp://u1@store.example.net//backups", "sftp://u1@store.example.net//backups"),
     ],
 )
-def test_the_usual_forms_are_understood(question, typed, meant):
-    assert getattr(decisions, question)(typed) == (decisions.Host(*meant) if question == "host" else meant)
+def test_common_input_forms_are_normalized(question, typed, expected):
+    assert getattr(decisions, question)(typed) == (decisions.Host(*expected) if question == "host" else expected)
 
 
-def test_a_key_is_found_from_any_folder(tmp_path, monkeypatch):
+def test_a_relative_key_path_becomes_absolute(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "key").touch()
     assert decisions.key("key") == decisions.key("key.pub") == str(tmp_path / "key")
 
 
-def test_repositories_have_the_forms_of_the_role():
+def test_repository_url_patterns_match_role_backup():
     forms = yaml.safe_load((ROOT / "roles/backup/vars/main.yml").read_text())["__backup_forms"]
     assert decisions.REPOSITORIES.items() <= forms.items()
 
@@ -126,7 +126,7 @@ def test_folders_of_the_same_name_get_state_directories_of_their_own(tmp_path, m
     assert [state(parent) for parent in ("one", "two", "one")] == [[f"holdfast-production{end}"] for end in ("", "-2", "")]
 
 
-def test_what_is_there_is_kept(tmp_path):
+def test_a_non_empty_directory_is_not_overwritten(tmp_path):
     (tmp_path / "hosts.yml").write_text("mine")
     for more in ([], ["--example"]):
         with pytest.raises(Problem, match="not empty"):
@@ -134,20 +134,20 @@ def test_what_is_there_is_kept(tmp_path):
     assert (tmp_path / "hosts.yml").read_text() == "mine"
 
 
-def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, capsys, monkeypatch):
+def test_init_prompts_for_missing_values_until_they_are_valid(tmp_path, capsys, monkeypatch):
     answers = iter([A, "b1", B, C, "", "far", "no", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"])
-    asked: list[str] = []
+    prompts: list[str] = []
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
-    monkeypatch.setattr("builtins.input", lambda question: asked.append(question) or next(answers))
+    monkeypatch.setattr("builtins.input", lambda question: prompts.append(question) or next(answers))
     assert init.main(arguments(tmp_path / "mine", [], admins="", alerts=""), "init") == 0
-    assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["If"] * 2 + ["Networks"] * 2 + ["Where"] * 2
+    assert [question.split()[0] for question in prompts] == ["Host"] * 5 + ["If"] * 2 + ["Networks"] * 2 + ["Where"] * 2
     output = capsys.readouterr().out
     assert "'10.0.0.0/99'" in output and "SECRET" not in output
     assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
     assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
 
 
-def test_a_terminal_is_asked_for_public_addresses_and_the_route_between_regions(tmp_path, monkeypatch):
+def test_init_prompts_for_public_addresses_and_the_route_between_regions(tmp_path, monkeypatch):
     answers = iter([*NAT, "d1,10.0.0.1,west,d", "d1.example.net", "198.51.100.1", "", "private", "public"])
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     monkeypatch.setattr("builtins.input", lambda _: next(answers))
@@ -158,26 +158,30 @@ def test_a_terminal_is_asked_for_public_addresses_and_the_route_between_regions(
     assert groups["holdfast"]["vars"]["ansible_ssh_common_args"] == "-o ProxyJump=admin@jump:2222"
 
 
-def test_text_stays_text(tmp_path):
-    """YAML would take such zones for a number and for no."""
+def test_zone_names_stay_strings(tmp_path):
+    """Unquoted, YAML would read these as numbers or booleans."""
     hosts = ["a1.example.net,192.0.2.11,east,1", "b1.example.net,192.0.2.12,east,no", "c1.example.net,192.0.2.13,east,1e3"]
     assert init.main(arguments(tmp_path / "mine", hosts), "init") == 0
-    held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())
-    assert [host["zone"] for host in held["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()] == ["1", "no", "1e3"]
+    inventory = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())
+    assert [host["zone"] for host in inventory["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()] == [
+        "1",
+        "no",
+        "1e3",
+    ]
 
 
 @pytest.mark.parametrize(
     ("backups", "keys"),
     [("s3:https://s3.example.net/bucket", {"s3_key_id", "s3_secret_key"}), ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"})],
 )
-def test_a_place_elsewhere_needs_keys(tmp_path, backups, keys):
+def test_a_remote_repository_gets_credential_variables(tmp_path, backups, keys):
     assert init.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0
-    held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["vars"]
-    assert held["backup_repository"] == backups and held["backup_access"].keys() == keys
+    inventory = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["vars"]
+    assert inventory["backup_repository"] == backups and inventory["backup_access"].keys() == keys
 
 
 @pytest.mark.parametrize("kind", [*decisions.RECEIVERS, ""])
-def test_alertmanager_accepts_each_receiver_and_scripts_need_none(tmp_path, kind):
+def test_each_receiver_kind_passes_amtool_and_the_option_may_be_omitted(tmp_path, kind):
     assert init.main(arguments(tmp_path / "mine", ZONES, alerts=kind), "init") == 0
     text = re.sub(r"\{\{ vault_alerts_\w+ \}\}", "https://127.0.0.1:1/", (tmp_path / "mine/hosts.yml").read_text())
     receivers = yaml.safe_load(text)["all"]["vars"].get("monitoring_receivers", [])

@@ -15,13 +15,13 @@ from loaded_ansible import ROOT
 from operator_setup import VAULT_PASSWORD, FailingRunbook
 from plays import run
 
-#: What nobody needs who deploys. A new folder at the top belongs here or into the package.
+#: Files that the package omits. A new top-level directory must be added here or to the package.
 LEFT_OUT = re.compile(
     r"(\.ci|\.config|\.github|client|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/"
     r"|bin/(control|drills|holdfast-deploy|quickstart|test)$|(?!ansible\.cfg)[^/]+$"
 )
-#: What lies around in a used checkout.
-OWN = ["inventories/mine/hosts.yml", ".lab/secrets/key", "app/.env", "app/.secrets/key", "roles/app/files/__pycache__/x.pyc"]
+#: Untracked files in a used checkout, which must not be packaged.
+UNTRACKED = ["inventories/mine/hosts.yml", ".lab/secrets/key", "app/.env", "app/.secrets/key", "roles/app/files/__pycache__/x.pyc"]
 
 
 @pytest.fixture(scope="module")
@@ -33,14 +33,14 @@ def checkout(tmp_path_factory):
     git = ["git", "-C", place, "-c", "user.name=test", "-c", "user.email=test@example.net"]
     for command in (["init", "-q"], ["add", "-A", "-f"], ["commit", "-q", "--no-verify", "-m", "x"]):
         subprocess.run([*git, *command], check=True)
-    for name in OWN:
+    for name in UNTRACKED:
         (place / name).parent.mkdir(parents=True, exist_ok=True)
         (place / name).write_text("mine")
     return place
 
 
 class Installed:
-    """The package, and a user of it who has an older community.crypto at home."""
+    """The installed package, for a user with an outdated community.crypto in ~/.ansible."""
 
     def __init__(self, place: Path) -> None:
         self.place, self.home = place / "packages", place / "home"
@@ -50,7 +50,7 @@ class Installed:
         (place / "empty").mkdir()
 
     def __call__(self, *arguments: str | Path, code: int = 0, **more: str) -> str:
-        """What the command says, from an empty folder."""
+        """Run holdfast-deploy from an empty directory, and return its output."""
         env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "HOLDFAST_"))}
         env |= {"HOME": str(self.home), "PYTHONPATH": str(self.place), "ANSIBLE_NOCOLOR": "1", "HOLDFAST_LAB_STATE": "no-lab"} | more
         done = subprocess.run(
@@ -70,31 +70,33 @@ def deploy(checkout):
 
 
 def files(tree: Path, names: list[str]) -> dict[str, tuple[bytes, bool]]:
-    """Name -> what is in it, and whether it can be run. What a link leads to counts as if it stood there."""
+    """Return {name: (content, is executable)}, following symlinks."""
     found = [place for name in names for place in (tree / name).rglob("*") if place.is_file()] + [tree / name for name in names]
     return {str(place.relative_to(tree)): (place.read_bytes(), os.access(place, os.X_OK)) for place in found if place.is_file()}
 
 
-def test_it_holds_what_is_under_git_and_nothing_else(checkout, deploy):
+def test_the_package_contains_exactly_the_tracked_files(checkout, deploy):
     tracked = subprocess.run(["git", "ls-files"], cwd=checkout, capture_output=True, text=True, check=True).stdout.splitlines()
     wanted = files(checkout, [name for name in tracked if not LEFT_OUT.match(name)])
     tree = deploy.place / "holdfast_deploy"
-    there = files(tree, [str(place.relative_to(tree)) for place in tree.rglob("*") if place.is_file() and place.suffix != ".pyc"])
-    assert sorted(there) == sorted(wanted)
-    assert [name for name in wanted if there[name] != wanted[name]] == []
-    assert "runbooks/group_vars/zones.yml" in there
+    packaged = files(tree, [str(place.relative_to(tree)) for place in tree.rglob("*") if place.is_file() and place.suffix != ".pyc"])
+    assert sorted(packaged) == sorted(wanted)
+    assert [name for name in wanted if packaged[name] != wanted[name]] == []
+    assert "runbooks/group_vars/zones.yml" in packaged
 
 
-def test_the_service_alone_is_whole_too(checkout, tmp_path):
+def test_the_service_package_is_complete(checkout, tmp_path):
     shutil.copytree(checkout / "app", tmp_path / "app")  # the build leaves files beside the sources
     pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", tmp_path / "packages"]
     subprocess.run([*pip, tmp_path / "app"], check=True)
-    there = [place for place in (tmp_path / "packages/holdfast").rglob("*") if place.is_file() and place.suffix != ".pyc"]
+    packaged = [place for place in (tmp_path / "packages/holdfast").rglob("*") if place.is_file() and place.suffix != ".pyc"]
     tracked = subprocess.run(["git", "ls-files", "holdfast"], cwd=checkout / "app/src", capture_output=True, text=True, check=True).stdout
-    assert sorted(str(place.relative_to(tmp_path / "packages")) for place in there) == sorted(tracked.splitlines())
+    assert sorted(str(place.relative_to(tmp_path / "packages")) for place in packaged) == sorted(tracked.splitlines())
     env = os.environ | {"PYTHONPATH": str(tmp_path / "packages")}
-    said = subprocess.run([tmp_path / "packages/bin/holdfast", "--help"], cwd=tmp_path, env=env, capture_output=True, text=True, check=True)
-    assert "usage: holdfast" in said.stdout
+    result = subprocess.run(
+        [tmp_path / "packages/bin/holdfast", "--help"], cwd=tmp_path, env=env, capture_output=True, text=True, check=True
+    )
+    assert "usage: holdfast" in result.stdout
     assert (tmp_path / f"packages/holdfast-{__version__}.dist-info").is_dir()
 
 
@@ -107,8 +109,8 @@ def test_the_client_has_the_same_version(checkout, deploy, tmp_path, source):
     assert output.split() == ["holdfast-client", deploy("--version").split()[1]]
 
 
-def test_its_version_changes_with_each_commit(checkout, deploy):
-    """Else `pip install --upgrade` leaves the old one where it is."""
+def test_the_package_version_includes_the_commit(checkout, deploy):
+    """Otherwise `pip install --upgrade` would keep the old version."""
     commit = subprocess.check_output(["git", "rev-parse", "--short=8", "HEAD"], cwd=checkout, text=True).strip()
     assert list(deploy.place.glob(f"holdfast_deploy-{__version__}+*.g{commit}.dist-info"))
 
@@ -128,15 +130,15 @@ def test_the_tagged_commit_and_a_tree_without_git_have_the_plain_version(checkou
     assert versions() == {__version__}
 
 
-def test_records_of_runbooks_name_its_version(deploy):
+def test_run_records_contain_the_package_version(deploy):
     program = "import sys; sys.path.insert(0, sys.argv[1]); import holdfast_evidence; print(holdfast_evidence.commit())"
     given = [sys.executable, "-c", program, deploy.place / "holdfast_deploy/plugins/callback"]
-    said = subprocess.run(given, env=os.environ | {"PYTHONPATH": deploy.place}, capture_output=True, text=True, check=True).stdout.strip()
-    assert (deploy.place / f"holdfast_deploy-{said}.dist-info").is_dir()
+    output = subprocess.run(given, env=os.environ | {"PYTHONPATH": deploy.place}, capture_output=True, text=True, check=True).stdout.strip()
+    assert (deploy.place / f"holdfast_deploy-{output}.dist-info").is_dir()
 
 
 @pytest.mark.parametrize("typed", ["--version", "lab --version"])
-def test_it_prints_its_version(deploy, typed):
+def test_the_version_option_prints_the_installed_version(deploy, typed):
     assert (deploy.place / f"holdfast_deploy-{deploy(*typed.split()).split()[1]}.dist-info").is_dir()
 
 
@@ -147,16 +149,16 @@ def test_a_runbook_rolls_back_under_ansible_runner(deploy, tmp_path):
     runbook.assert_cleaned_up(runbook.run(runbook.runner("--ask-vault-pass", {"Vault password:": VAULT_PASSWORD})))
 
 
-def test_it_says_where_it_is(deploy):
+def test_where_prints_the_installation_directory(deploy):
     assert deploy("where").strip() == str(deploy.place / "holdfast_deploy")
 
 
 @pytest.mark.parametrize(("named", "least"), [("dr_failover.yml", 1), pytest.param("*.yml", 21, marks=pytest.mark.long)])
-def test_its_playbooks_and_runbooks_can_be_read(deploy, named, least):
+def test_packaged_playbooks_and_runbooks_pass_the_syntax_check(deploy, named, least):
     tree = deploy.place / "holdfast_deploy"
     books = sorted([*tree.glob(f"playbooks/{named}"), *tree.glob(f"runbooks/{named}")])
-    said = deploy("site", *books, "--syntax-check")
-    assert [line for line in said.splitlines() if line] == [f"playbook: {book}" for book in [tree / "playbooks/site.yml", *books]]
+    output = deploy("site", *books, "--syntax-check")
+    assert [line for line in output.splitlines() if line] == [f"playbook: {book}" for book in [tree / "playbooks/site.yml", *books]]
     assert len(books) >= least
 
 
@@ -170,7 +172,7 @@ def test_secrets_are_made_for_a_new_inventory(deploy):
 
 
 @pytest.mark.parametrize(
-    ("typed", "said"),
+    ("typed", "expected"),
     [
         ("sitte", "backup, health,"),
         ("dr_failover", "holdfast-deploy run dr_failover"),
@@ -181,19 +183,19 @@ def test_secrets_are_made_for_a_new_inventory(deploy):
         ("lab ssh lab-a1", "there is no lab on this machine"),
     ],
 )
-def test_what_cannot_be_done_has_a_cause_and_a_cure(deploy, typed, said):
+def test_usage_errors_have_a_cause_and_a_fix(deploy, typed, expected):
     answer = deploy(*typed.split(), code=1)
-    assert answer.startswith("Cause: ") and "\nFix:   " in answer and said in answer
+    assert answer.startswith("Cause: ") and "\nFix:   " in answer and expected in answer
 
 
-def test_a_runbook_without_arguments_says_what_it_is_for(deploy):
+def test_a_runbook_without_arguments_prints_its_header(deploy):
     for typed in (["run", "dr_failover"], ["runbooks/dr_failover.yml"]):
-        said = deploy(*typed)
-        assert "\nWhen to use: " in said and "Command: holdfast-deploy run dr_failover -i" in said
+        output = deploy(*typed)
+        assert "\nWhen to use: " in output and "Command: holdfast-deploy run dr_failover -i" in output
 
 
-def test_images_have_the_same_sources(checkout, deploy, tmp_path):
-    """Else each change between checkout and package builds them anew, and rolls them out."""
+def test_image_source_hashes_are_the_same_in_checkout_and_package(checkout, deploy, tmp_path):
+    """Otherwise switching between the two would rebuild and redeploy the images."""
     listed = yaml.safe_load((ROOT / "playbooks/images.yml").read_text())
     images = next(play["vars"]["images_list"] for play in listed if "images_list" in play.get("vars", {}))
     contexts = [
@@ -206,8 +208,8 @@ def test_images_have_the_same_sources(checkout, deploy, tmp_path):
         {"ansible.builtin.copy": {"content": "{{ __images_hashes | to_json }}", "dest": str(tmp_path / "hashes")}},
     ]
     given = {"images_list": contexts, "images_base": "debian:trixie-slim"}
-    code, said = run(tmp_path, {"hosts": "operations", "vars": given, "tasks": tasks}, {"one": {}})
-    assert code == 0, said
+    code, output = run(tmp_path, {"hosts": "operations", "vars": given, "tasks": tasks}, {"one": {}})
+    assert code == 0, output
     hashes = json.loads((tmp_path / "hashes").read_text())
     assert len(set(hashes.values())) == len(images) == 3
     assert all(hashes[f"{image['name']} cloned"] == hashes[f"{image['name']} installed"] for image in images)

@@ -15,7 +15,7 @@ FAKED = "import runpy, sys; sys.version_info = (3, int(sys.argv[1]), 0); del sys
 
 @pytest.fixture
 def report(tmp_path, monkeypatch):
-    """For a checkout of the test's own, which requires no packages."""
+    """A Report for a temporary checkout with empty requirements."""
     (tmp_path / "requirements.txt").touch()
     monkeypatch.setattr(paths, "ROOT", tmp_path)
     monkeypatch.setattr(paths, "VENV", tmp_path / ".venv")
@@ -31,7 +31,7 @@ def test_launchers_refuse_an_unsupported_python(launcher, minor):
 
 
 @pytest.mark.parametrize("script", ["echo 3 10", "echo 3 16", "exit 1"])
-def test_an_unusable_choice_leaves_the_environment_alone(report, tmp_path, monkeypatch, script):
+def test_an_unusable_holdfast_python_leaves_the_virtualenv_alone(report, tmp_path, monkeypatch, script):
     (paths.VENV / "lib").mkdir(parents=True)
     write_program(tmp_path / "python", f"#!/bin/sh\n{script}\n")
     monkeypatch.setenv("HOLDFAST_PYTHON", f"{tmp_path}/python")

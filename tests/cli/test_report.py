@@ -14,7 +14,7 @@ def put(directory, name, **more):
     return name
 
 
-def test_it_collects_from_every_host_and_names_those_that_are_down(tmp_path):
+def test_the_report_collects_from_every_host_and_lists_unreachable_ones(tmp_path):
     shared = [
         put(tmp_path / "a1/failovers", "20250201T000000Z-dr_failover"),
         put(tmp_path / "ops/tests", "20250202T000000Z-restore_drill"),

@@ -1,4 +1,4 @@
-"""`site` gets in whenever ssh does, and otherwise gives the real reason: against a real sshd, with the printed fixes run."""
+"""`site` connects whenever ssh can, and otherwise reports the real cause. Uses a real sshd, and runs the suggested fixes."""
 
 import os
 import shutil
@@ -21,8 +21,8 @@ def servers(tmp_path_factory):
 
 
 @pytest.fixture
-def way(servers, tmp_path, monkeypatch):
-    """To a1, with a copy of the authorized key, an empty agent and an empty configuration. ssh runs in the servers' network."""
+def connection(servers, tmp_path, monkeypatch):
+    """Connection settings for a1, with the authorized key, an empty agent and an empty config. ssh runs in the servers' namespace."""
     enter = f"nsenter --target={servers.host.holder.pid} --net"
     write_program(tmp_path / "ssh", f'#!/bin/sh\nexec {enter} {shutil.which("ssh")} "$@"\n')
     (tmp_path / "config").touch()
@@ -38,71 +38,71 @@ def way(servers, tmp_path, monkeypatch):
         agent.terminate()
 
 
-def look(way):
-    [seen] = ssh.look([way])
-    return seen
+def probe(connection):
+    [result] = ssh.look([connection])
+    return result
 
 
 def run(command, **variables):
     subprocess.run(command, shell=True, check=True, capture_output=True, stdin=subprocess.DEVNULL, env=os.environ | variables)
 
 
-def test_a_key_that_others_can_read(way):
-    os.chmod(way.key, 0o644)
-    run(look(way).cure)
-    assert look(way).wrong == ""
+def test_the_fix_for_a_world_readable_key_works(connection):
+    os.chmod(connection.key, 0o644)
+    run(probe(connection).cure)
+    assert probe(connection).wrong == ""
 
 
-def test_a_key_with_a_passphrase(way, tmp_path):
-    run(f"ssh-keygen -p -a 1 -N 'some words' -f {way.key}")
+def test_the_fix_for_a_passphrase_protected_key_works(connection, tmp_path):
+    run(f"ssh-keygen -p -a 1 -N 'some words' -f {connection.key}")
     write_program(tmp_path / "type", "#!/bin/sh\necho some words\n")
-    run(look(way).cure, SSH_ASKPASS=str(tmp_path / "type"), SSH_ASKPASS_REQUIRE="force")
-    assert look(way).wrong == ""
+    run(probe(connection).cure, SSH_ASKPASS=str(tmp_path / "type"), SSH_ASKPASS_REQUIRE="force")
+    assert probe(connection).wrong == ""
 
 
 @pytest.mark.parametrize("named", ["", "key.pub", "none"])
-def test_a_key_in_the_agent_is_enough(way, tmp_path, named):
+def test_a_key_in_the_agent_is_enough(connection, tmp_path, named):
     """Whatever key file the inventory names."""
     hidden = (tmp_path / "key").rename(tmp_path / "hidden")
     (tmp_path / "config").write_text("IdentityFile none\n")
-    way = replace(way, key=named and str(tmp_path / named))
-    assert "ssh-add" in look(way).cure
+    connection = replace(connection, key=named and str(tmp_path / named))
+    assert "ssh-add" in probe(connection).cure
     run(f"ssh-add {hidden}")
-    assert look(way).wrong == ""
+    assert probe(connection).wrong == ""
 
 
-def test_a_key_that_the_host_does_not_know(way):
-    run(f"rm {way.key}*; ssh-keygen -t ed25519 -N '' -f {way.key}")
-    assert f"ssh-copy-id -i {way.key} -p 2222 root@{ADDRESS}" in look(way).cure
+def test_an_unauthorized_key_suggests_ssh_copy_id(connection):
+    run(f"rm {connection.key}*; ssh-keygen -t ed25519 -N '' -f {connection.key}")
+    assert f"ssh-copy-id -i {connection.key} -p 2222 root@{ADDRESS}" in probe(connection).cure
 
 
-def test_an_agent_with_too_many_keys(way, tmp_path):
+def test_an_agent_with_too_many_keys_suggests_identities_only(connection, tmp_path):
     run(f"cd {tmp_path}; for n in 1 2 3 4 5 6 7; do ssh-keygen -t ed25519 -N '' -f other$n; ssh-add other$n; done")
-    assert "-o IdentitiesOnly=yes" in look(way).cure
-    assert look(replace(way, arguments=f"{way.arguments} -o IdentitiesOnly=yes")).wrong == ""
+    assert "-o IdentitiesOnly=yes" in probe(connection).cure
+    assert probe(replace(connection, arguments=f"{connection.arguments} -o IdentitiesOnly=yes")).wrong == ""
 
 
-def test_a_block_for_the_name_alone(way, tmp_path):
+def test_the_fix_for_a_host_block_that_does_not_match_the_address_works(connection, tmp_path):
     (tmp_path / "config").write_text(f"Host a1\n  HostName {ADDRESS}\n  Port 2222\n")
-    seen = look(replace(way, port=0))
-    assert "port" in seen.wrong
-    (tmp_path / "config").write_text((tmp_path / "config").read_text().replace("Host a1", seen.cure.rpartition(": ")[2]))
-    assert look(replace(way, port=0)).wrong == ""
+    result = probe(replace(connection, port=0))
+    assert "port" in result.wrong
+    (tmp_path / "config").write_text((tmp_path / "config").read_text().replace("Host a1", result.cure.rpartition(": ")[2]))
+    assert probe(replace(connection, port=0)).wrong == ""
 
 
-def test_host_keys_that_are_discarded(way, tmp_path):
+def test_a_config_that_discards_host_keys_is_reported(connection, tmp_path):
     (tmp_path / "known").write_text("")
     (tmp_path / "config").write_text("StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n")
-    seen = look(way)
-    assert "UserKnownHostsFile" in seen.wrong and "--accept-host-keys" not in seen.cure
-    assert look(replace(way, checks_key=False)).wrong == ""
+    result = probe(connection)
+    assert "UserKnownHostsFile" in result.wrong and "--accept-host-keys" not in result.cure
+    assert probe(replace(connection, checks_key=False)).wrong == ""
 
 
 @pytest.mark.parametrize(
     ("config", "reason"),
     [("UseKeychain yes", "usekeychain"), ("ProxyJump 127.0.0.12:2223", "127.0.0.12 port 2223"), ("RemoteCommand tmux", "remote command")],
 )
-def test_any_other_failure_is_given_in_the_words_of_ssh(way, tmp_path, config, reason):
+def test_other_failures_show_the_ssh_error(connection, tmp_path, config, reason):
     (tmp_path / "config").write_text(f"Host {ADDRESS}\n  {config}\n")
-    seen = look(way)
-    assert reason in seen.wrong and seen.cure.endswith(f"-v {ADDRESS} true"), seen
+    result = probe(connection)
+    assert reason in result.wrong and result.cure.endswith(f"-v {ADDRESS} true"), result

@@ -1,4 +1,4 @@
-"""What bin/test shows of a stage that failed."""
+"""bin/test: selecting and scheduling stages, and reporting their results."""
 
 import re
 import subprocess
@@ -16,7 +16,7 @@ def isolated(tmp_path, monkeypatch):
     monkeypatch.setattr(programs, "prepare", lambda _report: "there")
 
 
-def test_a_failure_is_named_though_much_was_printed_after_it():
+def test_a_failure_is_shown_even_if_much_output_follows():
     failed = [
         "E   AssertionError: the client did not get through enough requests",
         "FAILED ../tests/zone_loss/test_zone_loss.py::test_other_zones_go_on_without_any_one[lab-b1] - AssertionError",
@@ -25,15 +25,15 @@ def test_a_failure_is_named_though_much_was_printed_after_it():
     shown = tests.why(["quiet", *failed, *["ok: [lab-a1]"] * 200, "Molecule executed 8 scenarios (1 failed)"]).splitlines()
     assert shown[:3] == failed
     assert shown[-1] == "Molecule executed 8 scenarios (1 failed)"
-    assert len(shown) == 3 + 30, "what was well is shown only at the end"
+    assert len(shown) == 3 + 30, "only the last 30 other lines are shown"
 
 
-def test_nothing_is_shown_twice():
+def test_a_failure_line_is_not_repeated():
     line = "FAILED tests/unit/test_x.py::test_y - assert 1 == 2"
     assert tests.why([line, "1 failed in 0.1s"]).splitlines() == [line, "1 failed in 0.1s"]
 
 
-def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, capsys):
+def test_the_slowest_tests_are_listed_including_their_setup_time(tmp_path, monkeypatch, capsys):
     (tmp_path / "test_slow.py").write_text(
         "import pytest, time\n"
         "@pytest.fixture\ndef ready(): time.sleep(0.2)\n"
@@ -43,30 +43,30 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
     monkeypatch.setattr(paths, "LOGS", tmp_path)
     monkeypatch.setitem(tests.STAGES, "unit", [[sys.executable, "-m", "pytest", "-q", "--durations=20", str(tmp_path)]])
     assert tests.main(["unit"], "") == 0
-    said = capsys.readouterr().out
-    [line] = [line for line in said.splitlines() if "test_slow.py::test_slow" in line]
+    output = capsys.readouterr().out
+    [line] = [line for line in output.splitlines() if "test_slow.py::test_slow" in line]
     assert float(line.split()[0]) >= 0.4
-    assert re.search(r"^passed: unit \d+ s; failed: nothing; 0 min in all$", said, re.M), said
-    assert "test_quick" not in said and said.endswith("1 passed, 0 failed\n")
+    assert re.search(r"^passed: unit \d+ s; failed: nothing; 0 min in all$", output, re.M), output
+    assert "test_quick" not in output and output.endswith("1 passed, 0 failed\n")
 
 
-def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(tmp_path, monkeypatch, capsys):
+def test_a_background_stage_can_fail_the_run_and_ends_before_timed_tests(tmp_path, monkeypatch, capsys):
     alone = ["test", "-e", f"{tmp_path}/ended"]
     lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
     monkeypatch.setattr(tests, "ALONE", alone)
     monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
     assert tests.main(["integration", "lint"], "") == 1
-    said = capsys.readouterr().out
-    assert re.search(r"^passed: integration \d+ s; failed: lint", said, re.M) and "SCHED_IDLE" in said, said
+    output = capsys.readouterr().out
+    assert re.search(r"^passed: integration \d+ s; failed: lint", output, re.M) and "SCHED_IDLE" in output, output
 
 
-def test_in_a_whole_run_lint_and_simulation_are_beside_molecule(tmp_path, monkeypatch, capsys):
+def test_lint_and_simulation_run_in_parallel_with_molecule(tmp_path, monkeypatch, capsys):
     meet = "touch {}; timeout 60 sh -c 'until [ -e {} ]; do sleep 0.1; done'"
     pairs = [("molecule", "lint"), ("lint", "simulation"), ("simulation", "molecule")]
-    said = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
-    said["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
+    scripts = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
+    scripts["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
     monkeypatch.setattr(tests, "_images_ahead", lambda: None)
-    monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})
+    monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {scripts.get(name, 'true')}"]] for name in tests.ALL})
     assert tests.main([], "") == 0
     assert re.search(r"molecule \d+ s, simulation beside them, lint beside them; failed: nothing", capsys.readouterr().out)
 
@@ -129,7 +129,7 @@ def test_changed_selects_groups_in_addition_to_the_named_ones(monkeypatch, argum
 
 
 @pytest.mark.parametrize(("options", "expected"), [([], 1), (["--no-install"], 0)])
-def test_programs_are_required_if_they_are_installed(monkeypatch, options, expected):
+def test_programs_are_required_unless_no_install_is_given(monkeypatch, options, expected):
     installations = []
     monkeypatch.setenv("HOLDFAST_REQUIRE_PROGRAMS", str(1 - expected))
     monkeypatch.setattr(programs, "prepare", lambda report: installations.append(report) or "")

@@ -54,7 +54,7 @@ def test_a_token_is_added_and_the_rest_of_the_vault_stays(vault):
 
 
 @pytest.mark.long
-def test_list_and_revoke(vault):
+def test_a_revoked_token_is_no_longer_listed(vault):
     succeeded(token(vault, "revoke", "legacy"))
     assert [line.split()[0] for line in succeeded(token(vault, "list")).stdout.splitlines()[1:]] == ["read", "write", "admin", "runbooks"]
     assert b"# ticket 4711" in VAULT.decrypt(vault.read_bytes())
@@ -97,13 +97,13 @@ def test_a_revocation_that_the_inventory_overrides_is_not_reported_as_done(vault
     ],
     ids=["unindented", "windows", "encrypted value", "json"],
 )
-def test_lists_as_people_write_them(text):
+def test_editing_a_list_keeps_comments_in_any_yaml_style(text):
     after = yaml_list.edited(text, "t", [0], [{"name": "c"}])
     assert yaml.safe_load(after) == {"t": [{"name": "b"}, {"name": "c"}], "after": 1} and "# kept" in after
 
 
 @pytest.mark.long
-def test_a_directory_of_secrets_as_the_lab_has(vault):
+def test_revoke_works_with_a_directory_store(vault):
     listed = vault.parents[3] / "secrets/api_tokens.json"
     listed.parent.mkdir()
     listed.write_text(json.dumps(yaml.safe_load(BY_HAND)["vault_app_api_tokens"]))

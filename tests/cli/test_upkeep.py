@@ -10,7 +10,7 @@ from runs import ROOT
 from typed_commands import problem
 
 ORDER = ["health", "images", "run", "site", "prune_images", "verify", "monitoring"]
-#: In place of holdfast-deploy.
+#: A stub for holdfast-deploy that fails at the given step.
 STEP = """
 import signal, sys
 assert sys.argv[-2:] == ["-i", "prod"] and sys.stdin.read() == ""
@@ -28,7 +28,7 @@ def start(place, failing, failure="sys.exit(2)"):
 
 
 @pytest.mark.parametrize(("failing", "code"), [("health", 3), ("images", 4), ("run", 5), ("site", 6), ("verify", 7), (None, 0)])
-def test_it_stops_at_the_first_failure(tmp_path, failing, code):
+def test_upkeep_stops_at_the_first_failure(tmp_path, failing, code):
     process = start(tmp_path, failing)
     output, _ = process.communicate("yes\n")
     assert process.returncode == code

@@ -44,7 +44,7 @@ def test_a_change_since_reading_is_not_overwritten(tmp_path):
         second.write("b: 2\n")
 
 
-def test_the_pipe_tells_a_wrong_password_from_other_failures():
+def test_the_pipe_distinguishes_a_wrong_password_from_other_failures():
     with pytest.raises(pipe.Rejected):
         pipe.run("decrypt", PROD.encrypt(b"data"), DEV.password)
 
@@ -89,12 +89,12 @@ def test_a_merge_with_ours_does_not_hide_a_revocation(team, tmp_path):
 
 
 @pytest.mark.parametrize("undo", ["revert --no-edit HEAD", "reset --hard HEAD~", f"checkout HEAD~ -- {PATH}"])
-def test_undoing_the_commit_does_not_hide_it(team, undo):
+def test_undoing_the_commit_does_not_hide_a_revocation(team, undo):
     git(team[0], *undo.split())
     assert revoked(team[0]) == ["old"]
 
 
-def test_a_rebase_that_drops_the_commit_does_not_hide_it(team):
+def test_a_rebase_that_drops_the_commit_does_not_hide_a_revocation(team):
     anna, ben = team
     pull(anna, ben, "--rebase")
     git(anna, "rebase", "--skip")
@@ -128,7 +128,7 @@ def test_the_advice_for_a_conflict_takes_the_pulled_vault(team, how):
 
 
 @pytest.mark.parametrize("name", ["vault_LOCAL_4242.yml", "vault copy.yml", "old/vault.yml", "decrypted"])
-def test_a_copy_is_named_if_ansible_would_load_it(tmp_path, name):
+def test_a_stray_vault_copy_is_reported_if_ansible_would_load_it(tmp_path, name):
     for other, text in {"vault.yml": "vault_a: 1", "vault.yml.orig": "vault_a: 0", "mine.yml": "vault_b: 1"}.items():
         Vault((tmp_path / PATH).with_name(other), [PROD]).write(text)
     leftovers.check_copies(tmp_path, [PROD])

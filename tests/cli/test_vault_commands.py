@@ -134,7 +134,7 @@ def test_a_password_script_may_print_a_trailing_space(home):
 
 
 @pytest.mark.long
-def test_commands_name_a_conflict(home):
+def test_commands_report_a_merge_conflict_in_the_vault(home):
     header, _, body = (home / VAULT).read_text().partition("\n")
     (home / VAULT).write_text(f"{header}\n<<<<<<< HEAD\n{body}=======\n{body}>>>>>>> main\n")
     for words in ("token list", "site", "run dr_failover -e ansible_ssh_executable=false"):

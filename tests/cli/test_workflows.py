@@ -24,7 +24,7 @@ def test_each_event_runs_its_stages(tmp_path, event, stages):
 
 
 @pytest.mark.long
-def test_actionlint_accepts_them(tmp_path):
+def test_actionlint_accepts_the_workflows(tmp_path):
     if not (program := shutil.which("actionlint")):
         assert shutil.which("micromamba"), "put actionlint on PATH, or micromamba, which installs it"
         subprocess.run(["micromamba", "create", "-yq", "--prefix", tmp_path / "tool", "--channel", "conda-forge", "actionlint"], check=True)

@@ -92,7 +92,7 @@ def test_strings_come_from_redis_with_their_ttls_and_the_rest_is_reported(servic
 
 @contextlib.contextmanager
 def running(service, *words, **connection):
-    """With SIGHUP enabled, even if the tests run under nohup."""
+    """Start the client with default signal handling, so that SIGHUP works even under nohup."""
     command = ["env", "--default-signal", sys.executable, "-m", "holdfast_client", *words]
     with subprocess.Popen(command, env=service.environment(**connection), stderr=subprocess.PIPE, text=True) as process:
         try:
@@ -121,7 +121,7 @@ def test_a_hangup_leaves_no_partial_export(service, lossy, tmp_path):
         assert process.wait(60) == 130 and not list(tmp_path.iterdir())
 
 
-def test_the_first_rate_limit_gives_a_true_estimate(service, tmp_path):
+def test_a_rate_limited_import_estimates_its_duration(service, tmp_path):
     (file := tmp_path / "keys").write_bytes(lines(*({"key": f"eta/{number}", "value": ""} for number in range(2000))))
     with running(service, "import", file, token="importer") as process:
         hours = re.findall(r"([\d,.]+) h\b", process.stderr.readline())[-1]

@@ -54,7 +54,7 @@ def test_concurrent_updates_are_each_applied_once(service):
     assert client.update("counter", lambda _: None) is None and client.get("counter") is None
 
 
-def test_a_dead_edge_and_one_without_quorum_are_passed_over(service):
+def test_a_dead_edge_and_one_without_quorum_are_skipped(service):
     cut_off = service.run("serve", DATA_FORMAT="2")
     for name in service.nodes:
         cut_off.request("POST", f"/circuit-breaker/{name}", b'{"state": "OPEN", "seconds": 600}')
@@ -82,7 +82,7 @@ def test_a_write_whose_response_is_lost_is_repeated_only_if_that_is_safe(service
     assert client.get("lost").value == b"3"
 
 
-def test_refusals(service):
+def test_rejected_requests_raise_specific_errors(service):
     for request, code in [
         (lambda: service.client(token="team").get("b/1"), "forbidden"),
         (lambda: service.client(token="wrong").get("k"), "unauthorized"),
@@ -168,7 +168,7 @@ def test_a_key_that_a_proxy_changes_is_refused(service, lossy):
 
 
 @pytest.mark.long
-def test_it_installs_and_runs_without_any_other_package(service, tmp_path):
+def test_the_client_installs_and_runs_without_dependencies(service, tmp_path):
     pip = [sys.executable, "-m", "pip", "-q"]
     succeeded(subprocess.run([*pip, "wheel", "--no-build-isolation", "-w", tmp_path, ROOT / "client"], capture_output=True, text=True))
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)

@@ -55,7 +55,7 @@ def increment_a_counter(world):
 
 
 def simulate(workload, seeds):
-    """Returns the types of all results."""
+    """Run the workload once per seed, and return the types of all results."""
     results = set()
     for seed in range(seeds):
         with pytest.MonkeyPatch.context() as monkeypatch:
@@ -87,7 +87,7 @@ def test_an_update_is_applied_at_most_once(seeds):
         (increment_a_counter, "client.ConditionFailed", HoldfastError, "not applied once|false error"),
     ],
 )
-def test_negative_control(monkeypatch, workload, target, mutant, violation):
+def test_control_each_mutant_violates_a_contract(monkeypatch, workload, target, mutant, violation):
     monkeypatch.setattr(f"holdfast_client.{target}", mutant)
     with pytest.raises(AssertionError, match=violation):
         simulate(workload, 150)
@@ -101,7 +101,7 @@ def test_an_unconfirmed_attempt_is_read_back_after_the_wait(monkeypatch):
 
 
 @pytest.mark.parametrize(("fault", "cause"), [("503", Unavailable), ("429", RateLimited)])
-def test_the_wait_bounds_an_outage(monkeypatch, fault, cause):
+def test_acquire_times_out_after_its_wait_during_an_outage(monkeypatch, fault, cause):
     world = World(monkeypatch)
     world.fault = lambda: fault
     world.run(lambda: world.call(world.client().lock("k", ttl=30, wait=10).acquire))
@@ -115,7 +115,7 @@ def test_a_waiter_outlasts_a_rate_limit(monkeypatch):
     assert world.calls[0].result == world.key.version
 
 
-def test_three_replicas_fit_the_lowest_default_limit(monkeypatch):
+def test_three_lock_contenders_stay_within_the_lowest_default_rate_limit(monkeypatch):
     world = World(monkeypatch)
 
     def replica():

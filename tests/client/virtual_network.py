@@ -66,7 +66,7 @@ class World:
         return Client(["127.0.0.1:1", "127.0.0.1:2"], "token", **options)
 
     def run(self, *actors: Callable[[], object]) -> None:
-        """Until all actors have ended and all delayed requests have arrived."""
+        """Run until all actors have ended and all delayed requests have arrived."""
         for actor in actors:
             self._schedule(0, greenlet(actor).switch)
         while self._events:
@@ -75,7 +75,7 @@ class World:
             event()
 
     def call(self, method: Callable[..., object], *arguments: object) -> Call:
-        """An error of the library becomes the result."""
+        """Call a library method and record it. A HoldfastError is stored as the result."""
         call = self._current[getcurrent()] = Call(getcurrent(), method.__name__, self.now)
         try:
             call.result = method(*arguments)

@@ -1,4 +1,4 @@
-"""No rule of its own: ansible-lint's rule `args` runs modules, and finds what they share in their role's module_utils only with this."""
+"""Not a lint rule: puts the roles' module_utils on the import path, for the modules that ansible-lint's `args` rule loads."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Certificates and keys as people save them are taken, or refused with the command that helps; and no key gets out with them."""
+"""The given_pem lookup accepts common certificate and key files, suggests a conversion for the rest, and never leaks a key."""
 
 import os
 import re
@@ -19,7 +19,7 @@ NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))
 
 
-def look(path: Path, **options: str) -> str:
+def lookup(path: Path, **options: str) -> str:
     return lookup_loader.get("given_pem", loader=DataLoader()).run([str(path)], {}, **options)[0]
 
 
@@ -29,96 +29,110 @@ def openssl(*arguments: object, given: str = "") -> str:
 
 
 @pytest.fixture(scope="module")
-def held(tmp_path_factory) -> Given:
+def bundle_files(tmp_path_factory) -> Given:
     return Given(tmp_path_factory.mktemp("given"), NAME, key=rsa.generate_private_key(65537, 2048))
 
 
-def as_people_save_it(held: Given) -> dict[str, bytes]:
-    """Name -> one file with certificate, intermediate and key, each in a form that some tool or editor makes."""
-    own, above, root, key = pem(held.certificate), pem(held.intermediate.certificate), pem(held.root.certificate), pem(held.key)
+def pem_variants(bundle_files: Given) -> dict[str, bytes]:
+    """Variant name -> a file with certificate, intermediate and key, as some tool or editor would save it."""
+    leaf, intermediate, root, key = (
+        pem(bundle_files.certificate),
+        pem(bundle_files.intermediate.certificate),
+        pem(bundle_files.root.certificate),
+        pem(bundle_files.key),
+    )
     bags = "Bag Attributes\n    friendlyName: kv\nsubject=CN = kv.example.net\nKey Attributes: <No Attributes>\n"
     old = openssl("pkey", "-traditional", given=key)
     assert "BEGIN RSA PRIVATE KEY" in old
-    plain = own + above + key
+    plain = leaf + intermediate + key
     return {
         "key-last": plain.encode(),
-        "key-first": (key + own + above).encode(),
-        "key-in-between": (own + key + above).encode(),
-        "chain-upside-down": (root + above + own + key).encode(),
-        "pkcs1": (old + own + above).encode(),
-        "bag-attributes": (bags + own + bags + above + bags + key).encode(),
+        "key-first": (key + leaf + intermediate).encode(),
+        "key-in-between": (leaf + key + intermediate).encode(),
+        "chain-upside-down": (root + intermediate + leaf + key).encode(),
+        "pkcs1": (old + leaf + intermediate).encode(),
+        "bag-attributes": (bags + leaf + bags + intermediate + bags + key).encode(),
         "windows": b"\xef\xbb\xbf" + plain.replace("\n", "\r\n").encode(),
         "utf-16": plain.encode("utf-16"),
         "old-mac": plain.replace("\n", "\r").encode(),
         "no-last-newline": plain.rstrip().encode(),
-        "put-together-without-newlines": (own.strip() + above.strip() + key.strip()).encode(),
+        "put-together-without-newlines": (leaf.strip() + intermediate.strip() + key.strip()).encode(),
         "spaces-around": "\n".join(f"  {line} " for line in plain.splitlines()).encode(),
         "umlauts-in-a-comment": "# Schlüssel für München\n".encode("latin-1") + plain.encode(),
         "another-certificate-in-it": (pem(Authority("Another").certificate) + plain).encode(),
     }
 
 
-def test_it_is_taken_however_it_was_saved(held, tmp_path):
-    wanted = pem(held.certificate) + pem(held.intermediate.certificate)
-    for name, raw in as_people_save_it(held).items():
+def test_every_pem_variant_is_accepted(bundle_files, tmp_path):
+    wanted = pem(bundle_files.certificate) + pem(bundle_files.intermediate.certificate)
+    for name, raw in pem_variants(bundle_files).items():
         (tmp_path / "both").write_bytes(raw)
-        shown = look(tmp_path / "both", want="chain", beside=str(tmp_path / "both"))
-        assert shown.removesuffix(pem(held.root.certificate)) == wanted, name
-        assert look(tmp_path / "both", want="leaf", beside=str(tmp_path / "both")) == pem(held.certificate), name
-        key = look(tmp_path / "both", want="key", beside=str(tmp_path / "both"))
-        assert openssl("pkey", given=key) == pem(held.key) and key.count("BEGIN") == 1, name
-        assert "PRIVATE" not in look(tmp_path / "both"), name
+        shown = lookup(tmp_path / "both", want="chain", beside=str(tmp_path / "both"))
+        assert shown.removesuffix(pem(bundle_files.root.certificate)) == wanted, name
+        assert lookup(tmp_path / "both", want="leaf", beside=str(tmp_path / "both")) == pem(bundle_files.certificate), name
+        key = lookup(tmp_path / "both", want="key", beside=str(tmp_path / "both"))
+        assert openssl("pkey", given=key) == pem(bundle_files.key) and key.count("BEGIN") == 1, name
+        assert "PRIVATE" not in lookup(tmp_path / "both"), name
 
 
-def test_a_key_with_its_curve_before_it_is_taken(tmp_path):
+def test_a_key_preceded_by_ec_parameters_is_accepted(tmp_path):
     text = openssl("ecparam", "-name", "prime256v1", "-genkey")
     assert text.startswith("-----BEGIN EC PARAMETERS-----") and "BEGIN EC PRIVATE KEY" in text
     (tmp_path / "key").write_text(text)
-    assert openssl("pkey", given=look(tmp_path / "key", want="key")) == openssl("pkey", given=text)
+    assert openssl("pkey", given=lookup(tmp_path / "key", want="key")) == openssl("pkey", given=text)
 
 
-def test_of_several_keys_it_takes_the_one_that_fits(held, tmp_path):
-    (tmp_path / "keys").write_text(pem(Authority("x").key) + pem(held.key))
-    assert look(tmp_path / "keys", want="key", beside=str(held.files["certificate"])) == pem(held.key)
+def test_the_matching_key_is_chosen_from_several(bundle_files, tmp_path):
+    (tmp_path / "keys").write_text(pem(Authority("x").key) + pem(bundle_files.key))
+    assert lookup(tmp_path / "keys", want="key", beside=str(bundle_files.files["certificate"])) == pem(bundle_files.key)
 
 
-def test_a_bundle_of_roots_is_taken_whole_and_in_its_order():
-    """The system's own, with everything that CAs put into theirs."""
+def test_a_ca_bundle_is_returned_unchanged():
+    """The system bundle covers the quirks of real CA certificates."""
     bundle = Path("/etc/ssl/certs/ca-certificates.crt")
-    assert look(bundle) == bundle.read_text()
+    assert lookup(bundle) == bundle.read_text()
 
 
-def in_der(held: Given, place: Path) -> str:
-    return openssl("x509", "-in", held.files["certificate"], "-outform", "DER", "-out", place)
+def in_der(bundle_files: Given, place: Path) -> str:
+    return openssl("x509", "-in", bundle_files.files["certificate"], "-outform", "DER", "-out", place)
 
 
-def in_pkcs12(held: Given, place: Path) -> str:
+def in_pkcs12(bundle_files: Given, place: Path) -> str:
     return openssl(
-        "pkcs12", "-export", "-in", held.files["certificate"], "-inkey", held.files["key"], "-passout", "pass:secret", "-out", place
+        "pkcs12",
+        "-export",
+        "-in",
+        bundle_files.files["certificate"],
+        "-inkey",
+        bundle_files.files["key"],
+        "-passout",
+        "pass:secret",
+        "-out",
+        place,
     )
 
 
-def in_pkcs7(held: Given, place: Path, form: str = "DER") -> str:
-    return openssl("crl2pkcs7", "-nocrl", "-certfile", held.files["certificate"], "-outform", form, "-out", place)
+def in_pkcs7(bundle_files: Given, place: Path, form: str = "DER") -> str:
+    return openssl("crl2pkcs7", "-nocrl", "-certfile", bundle_files.files["certificate"], "-outform", form, "-out", place)
 
 
-def key_in_der(held: Given, place: Path) -> str:
-    return openssl("pkey", "-in", held.files["key"], "-outform", "DER", "-out", place)
+def key_in_der(bundle_files: Given, place: Path) -> str:
+    return openssl("pkey", "-in", bundle_files.files["key"], "-outform", "DER", "-out", place)
 
 
-def key_locked(held: Given, place: Path) -> str:
-    return openssl("pkey", "-in", held.files["key"], "-aes256", "-passout", "pass:secret", "-out", place)
+def key_locked(bundle_files: Given, place: Path) -> str:
+    return openssl("pkey", "-in", bundle_files.files["key"], "-aes256", "-passout", "pass:secret", "-out", place)
 
 
-def key_locked_the_old_way(held: Given, place: Path) -> str:
-    return openssl("rsa", "-in", held.files["key"], "-traditional", "-aes256", "-passout", "pass:secret", "-out", place)
+def key_locked_the_old_way(bundle_files: Given, place: Path) -> str:
+    return openssl("rsa", "-in", bundle_files.files["key"], "-traditional", "-aes256", "-passout", "pass:secret", "-out", place)
 
 
-OTHER_FORMS = {  # what was saved -> the half that was wanted, and what is said
+OTHER_FORMS = {  # function that writes the file -> (the part requested, text expected in the error)
     in_der: ("certificates", "DER"),
     in_pkcs12: ("certificates", "PKCS#12"),
     in_pkcs7: ("certificates", "PKCS#7"),
-    lambda held, place: in_pkcs7(held, place, "PEM"): ("certificates", "PKCS#7"),
+    lambda bundle_files, place: in_pkcs7(bundle_files, place, "PEM"): ("certificates", "PKCS#7"),
     key_in_der: ("key", "DER"),
     key_locked: ("key", "passphrase"),
     key_locked_the_old_way: ("key", "passphrase"),
@@ -126,21 +140,21 @@ OTHER_FORMS = {  # what was saved -> the half that was wanted, and what is said
 
 
 @pytest.mark.parametrize("save", OTHER_FORMS, ids=lambda save: save.__name__.replace("<lambda>", "in_pkcs7_as_text"))
-def test_the_command_that_it_names_makes_a_file_that_is_taken(held, tmp_path, save: Callable[[Given, Path], str]):
-    half, said = OTHER_FORMS[save]
+def test_the_suggested_conversion_produces_a_usable_file(bundle_files, tmp_path, save: Callable[[Given, Path], str]):
+    part, output = OTHER_FORMS[save]
     given = tmp_path / "a file.kv"
-    save(held, given)
-    fault = look(given, want="faults", beside=half)
-    assert said in fault, fault
+    save(bundle_files, given)
+    fault = lookup(given, want="faults", beside=part)
+    assert output in fault, fault
     command = fault[fault.index("openssl ") :]
     env = os.environ | {"PASSPHRASE": "secret"}
-    asked = " -passin env:PASSPHRASE" if "secret" in str(save.__code__.co_consts) else ""  # who types it is asked
-    subprocess.run(["sh", "-ec", command + asked], env=env, capture_output=True, check=True)
-    assert look(given.with_suffix(".pem"), want="faults", beside=half) == ""
+    passin = " -passin env:PASSPHRASE" if "secret" in str(save.__code__.co_consts) else ""  # an operator would be prompted
+    subprocess.run(["sh", "-ec", command + passin], env=env, capture_output=True, check=True)
+    assert lookup(given.with_suffix(".pem"), want="faults", beside=part) == ""
 
 
 @pytest.mark.parametrize(
-    ("text", "half", "said"),
+    ("text", "part", "expected"),
     [
         ("nothing of the kind\n", "certificates", "-----BEGIN CERTIFICATE-----"),
         ("", "key", "-----BEGIN PRIVATE KEY-----"),
@@ -149,14 +163,14 @@ def test_the_command_that_it_names_makes_a_file_that_is_taken(held, tmp_path, sa
         ("{certificate:.400}\n-----END CERTIFICATE-----\n", "certificates", "certificate 1 "),
     ],
 )
-def test_what_is_something_else_is_called_by_its_name(held, tmp_path, text, half, said):
-    request = openssl("req", "-new", "-key", held.files["key"], "-subj", "/CN=kv.example.net")
-    (tmp_path / "x").write_text(text.format(certificate=pem(held.certificate), request=request))
-    assert said in look(tmp_path / "x", want="faults", beside=half)
+def test_a_file_with_the_wrong_content_gets_a_specific_error(bundle_files, tmp_path, text, part, expected):
+    request = openssl("req", "-new", "-key", bundle_files.files["key"], "-subj", "/CN=kv.example.net")
+    (tmp_path / "x").write_text(text.format(certificate=pem(bundle_files.certificate), request=request))
+    assert expected in lookup(tmp_path / "x", want="faults", beside=part)
 
 
-# Each task that hands a certificate on: its role, file and name, and the variable that names the user's file.
-HANDED_ON = [
+# The tasks that copy a certificate or key: role, task file, task name, and the variable with the source path.
+COPY_TASKS = [
     ("edge", "given_certificate", "Write the custom certificate", "edge_certificate_file"),
     ("edge", "given_certificate", "Write the custom certificate's key", "edge_key_file"),
     ("baseline", "configure", "Write the extra CA certificates", "baseline_extra_ca_certificates"),
@@ -168,12 +182,12 @@ HANDED_ON = [
 
 
 @pytest.mark.parametrize("strategy", [pytest.param("linear", marks=pytest.mark.long), "mitogen_linear"])
-def test_no_key_is_shown_or_lies_where_others_can_read_it(held, tmp_path, strategy):
-    """With the most that Ansible can say, and one file for everything. The tasks are the roles' own, but for where they write."""
-    (tmp_path / "both.pem").write_text(pem(held.certificate) + pem(held.intermediate.certificate) + pem(held.key))
+def test_no_private_key_is_logged_or_written_to_a_public_file(bundle_files, tmp_path, strategy):
+    """Worst case: -vvv, --diff and one file with both certificate and key. The tasks are real, apart from their destination."""
+    (tmp_path / "both.pem").write_text(pem(bundle_files.certificate) + pem(bundle_files.intermediate.certificate) + pem(bundle_files.key))
     (tmp_path / "out").mkdir()
     tasks, variables = [], {"dns_failover_provider": "gdnsd", "pki_certificates": [{"name": "edge"}]}
-    for role, file, name, variable in HANDED_ON:
+    for role, file, name, variable in COPY_TASKS:
         found = yaml.safe_load((ROOT / f"roles/{role}/tasks/{file}.yml").read_text())
         [task] = [each for each in found if each["name"] == name]
         place = {"dest": str(tmp_path / f"out/{variable}")}
@@ -185,12 +199,12 @@ def test_no_key_is_shown_or_lies_where_others_can_read_it(held, tmp_path, strate
     (tmp_path / "vars.yml").write_text(yaml.safe_dump(variables))
     done = run_play(tmp_path, {"tasks": tasks}, "-e", f"@{tmp_path}/vars.yml", "--diff", "-vvv", ANSIBLE_STRATEGY=strategy)
     assert done.returncode == 0, done.stdout[-3000:]
-    secret = [line for line in pem(held.key).splitlines() if "-----" not in line]
+    secret = [line for line in pem(bundle_files.key).splitlines() if "-----" not in line]
     shown = done.stdout + done.stderr
-    assert "BEGIN CERTIFICATE" in shown, "the control: what is no secret is shown"
+    assert "BEGIN CERTIFICATE" in shown, "control: public content does appear in the output"
     assert "PRIVATE KEY" not in shown and not [line for line in secret if line in shown]
     files = {path.name: path for path in (tmp_path / "out").iterdir()}
-    assert set(files) == {variable for *_, variable in HANDED_ON}
+    assert set(files) == {variable for *_, variable in COPY_TASKS}
     with_a_key = {name: path.stat().st_mode & 0o777 for name, path in files.items() if "PRIVATE KEY" in path.read_text()}
     assert with_a_key == {"edge_key_file": 0o400}
     assert all(re.match("-----BEGIN CERTIFICATE", path.read_text()) for name, path in files.items() if name != "edge_key_file")

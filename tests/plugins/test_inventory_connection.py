@@ -1,4 +1,4 @@
-"""Connection variables that an inventory sets for all hosts do not reach the steps for the control machine."""
+"""Connection variables that an inventory sets for all hosts do not apply to tasks on the control machine."""
 
 import json
 import shutil
@@ -9,7 +9,7 @@ from loaded_ansible import playbook
 from programs import succeeded
 from runs import ROOT
 
-#: Each of them fails a task that it applies to. Nothing listens on port 1.
+#: Any of these would make a local task fail. Nothing listens on port 1.
 FOR_ALL = {
     "ansible_connection": "ssh",
     "ansible_port": 1,
@@ -28,7 +28,7 @@ PLAYS = """
     ("entry", "strategy"),
     [({}, "linear"), ({"localhost": FOR_ALL}, "linear"), pytest.param({"localhost": FOR_ALL}, "mitogen_linear", marks=pytest.mark.long)],
 )
-def test_tasks_for_localhost_run_here(tmp_path, entry, strategy):
+def test_tasks_for_localhost_run_locally(tmp_path, entry, strategy):
     inventory = {"all": {"vars": FOR_ALL, "hosts": entry, "children": {"zones": {"hosts": {"a1": {"ansible_host": "127.0.0.1"}}}}}}
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
     (tmp_path / "plays.yml").write_text(PLAYS)
@@ -36,13 +36,13 @@ def test_tasks_for_localhost_run_here(tmp_path, entry, strategy):
 
 
 def test_a_server_named_localhost_keeps_its_connection(tmp_path):
-    """Its firewall and sshd must not land on the control machine."""
+    """Otherwise its firewall and sshd settings would be applied to the control machine."""
     (tmp_path / "hosts").write_text("[zones]\nlocalhost ansible_connection=ssh\n")
     (tmp_path / "plays.yml").write_text("- {hosts: zones, tasks: [ansible.builtin.assert: {that: ansible_connection == 'ssh'}]}")
     succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts"))
 
 
-def test_secrets_are_made_here(tmp_path):
+def test_secrets_are_generated_locally(tmp_path):
     mine = shutil.copytree(ROOT / "inventories/production", tmp_path / "mine")
     [operations] = yaml.safe_load((mine / "hosts.yml").read_text())["all"]["children"]["operations"]["hosts"]
     (mine / "host_vars").mkdir()

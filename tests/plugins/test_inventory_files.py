@@ -1,4 +1,4 @@
-"""A file of variables that cannot be read is named, with what is wrong in it; and no line of it is shown, for it may hold secrets."""
+"""An unreadable variables file is reported by path and cause. Its content is never shown, because it may hold secrets."""
 
 import shutil
 from pathlib import Path
@@ -10,7 +10,7 @@ SECRET = "9f1c4a77e0b24d5c8a3e"
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "expected"),
     [
         (f"vault_mine: {SECRET}\n\tx: 1\n".encode(), ":2:1 cannot be read: YAML parsing failed: Tabs"),
         (f"# Frau Müller\nvault_mine: {SECRET}\n".encode("cp1252"), " cannot be read: It is not valid UTF-8"),
@@ -18,17 +18,17 @@ SECRET = "9f1c4a77e0b24d5c8a3e"
     ],
     ids=["tab", "cp1252", "utf-16"],
 )
-def test_a_file_that_cannot_be_read_is_named(tmp_path, content, said):
-    assert f"{tmp_path}/mine/group_vars/all/notes.yml{said}" in refused(tmp_path, content)
+def test_an_unreadable_file_is_reported_with_the_cause(tmp_path, content, expected):
+    assert f"{tmp_path}/mine/group_vars/all/notes.yml{expected}" in refused(tmp_path, content)
 
 
-def test_a_vault_without_its_password_names_the_cure(tmp_path):
-    said = refused(tmp_path, f"$ANSIBLE_VAULT;1.1;AES256\n{SECRET}\n".encode())
-    assert f'export ANSIBLE_VAULT_PASSWORD_FILE="$({ROOT}/bin/vault-password)"' in said
+def test_a_missing_vault_password_is_reported_with_the_fix(tmp_path):
+    output = refused(tmp_path, f"$ANSIBLE_VAULT;1.1;AES256\n{SECRET}\n".encode())
+    assert f'export ANSIBLE_VAULT_PASSWORD_FILE="$({ROOT}/bin/vault-password)"' in output
 
 
 def refused(place: Path, content: bytes) -> str:
-    """What is said when a file of variables has that content."""
+    """Run preflight with a variables file of this content, and return the error output."""
     shutil.copytree(ROOT / "inventories/production", place / "mine")
     (place / "mine/group_vars/all/notes.yml").write_bytes(content)
     done = playbook("playbooks/preflight.yml", "-i", place / "mine", "--limit", "ops1.example.net", ANSIBLE_STRATEGY="mitogen_linear")

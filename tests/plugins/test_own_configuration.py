@@ -16,7 +16,7 @@ WRAPPER = f"""
   tasks:
     - ansible.builtin.debug: {{msg: "own={{{{ served_networks }}}}"}}
 """
-#: Its host is unreachable, so gathering facts would end it.
+#: The hosts are unreachable, so the play fails if it gathers facts.
 PLAY = """
 - hosts: all
   tasks:

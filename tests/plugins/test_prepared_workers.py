@@ -1,4 +1,4 @@
-"""Tasks that only compute, or are skipped, run without a process of their own, and come to the same as with Ansible's own strategy."""
+"""Controller-only and skipped tasks run without a worker process, with the same results as under Ansible's linear strategy."""
 
 import os
 import re
@@ -31,19 +31,19 @@ PLAY = """
 """
 
 
-def test_they_say_the_same_and_nothing_of_one_host_reaches_the_next(tmp_path):
+def test_output_matches_the_linear_strategy_and_no_state_leaks_between_hosts(tmp_path):
     (tmp_path / "play.yml").write_text(PLAY)
     command = [ROOT / ".venv/bin/ansible-playbook", "-i", "one,two", "-c", "local", "--forks=1", tmp_path / "play.yml"]
-    said = []
+    outputs = []
     for strategy, processes in (("linear", 2), ("mitogen_linear", 1)):
         done = subprocess.run(command, cwd=ROOT, env=os.environ | {"ANSIBLE_STRATEGY": strategy}, capture_output=True, text=True)
         assert done.returncode == 2 and len(set(re.findall(r"process \d+", done.stdout))) == processes, done.stdout + done.stderr
-        said.append(sorted(re.sub(r"process \d+", "", done.stdout).splitlines()))
-    assert said[0] == said[1]
+        outputs.append(sorted(re.sub(r"process \d+", "", done.stdout).splitlines()))
+    assert outputs[0] == outputs[1]
     assert "secret of two" in done.stdout and "'not_there' is undefined" in done.stdout
 
 
-def test_throttle_holds_though_there_are_more_places_than_hosts(tmp_path):
+def test_throttle_applies_with_more_forks_than_hosts(tmp_path):
     alone = f"mkdir {tmp_path}/taken && sleep 0.3 && rmdir {tmp_path}/taken"
     (tmp_path / "play.yml").write_text(f"- hosts: all\n  tasks: [ansible.builtin.ping: , {{shell: {alone}, throttle: 1}}]")
     command = [ROOT / ".venv/bin/ansible-playbook", "-i", "one,two,three", "-c", "local", tmp_path / "play.yml"]

@@ -22,7 +22,7 @@ from holdfast_cli.deploy import extra_vars
 from runbook_support import runbook_arguments
 
 TEXT = load("evidence", "evidence_text", "filter_plugins")
-#: Writes down what a task gets, then fails, so that an undo step gets the reason too.
+#: Saves the arguments that a task sees. Then it fails, to check the reason that a rollback step sees.
 RUNBOOK = """
 - name: 1 Open
   hosts: one
@@ -58,8 +58,8 @@ def test_free_text_is_literal_in_every_form_of_e_and_in_the_rollback(tmp_path):
     (tmp_path / "note/tasks/main.yml").write_text(NOTE)
     (tmp_path / "given.yml").write_text('confirm: "{% if 1 %}x{% endif %}"')
     forms = ["-e", '{"key": "{{ 7*7 }}"}', "-e", "{prefix: '{# x #}'}", f"-e@{tmp_path}/given.yml", "--extra-vars=other={{ 7*7 }}"]
-    code, said = runs.run(*forms, reason='reason="page shows {{ 7*7 }}"')
-    assert code == 2 and runs.records()[0]["reason"] == "page shows {{ 7*7 }}", said
+    code, output = runs.run(*forms, reason='reason="page shows {{ 7*7 }}"')
+    assert code == 2 and runs.records()[0]["reason"] == "page shows {{ 7*7 }}", output
     got = json.loads((tmp_path / "got").read_text())
     assert got == {"key": "{{ 7*7 }}", "prefix": "{# x #}", "confirm": "{% if 1 %}x{% endif %}", "other": 49}
     assert json.loads((tmp_path / "undone").read_text()) == ["page shows {{ 7*7 }}"] * 2
@@ -67,15 +67,15 @@ def test_free_text_is_literal_in_every_form_of_e_and_in_the_rollback(tmp_path):
 
 def test_stray_words_are_refused_with_a_command_that_works(tmp_path):
     runs = Runs(tmp_path)
-    code, said = runs.run("-e", "ticks=0", reason="reason=disk full")
-    assert code == 2 and not runs.records() and not runs.lock(), said
-    [line] = [line for line in said.splitlines() if "ansible-playbook" in line]
+    code, output = runs.run("-e", "ticks=0", reason="reason=disk full")
+    assert code == 2 and not runs.records() and not runs.lock(), output
+    [line] = [line for line in output.splitlines() if "ansible-playbook" in line]
     done = playbook(*shlex.split(line)[1:])
     assert done.returncode == 0 and runs.records()[0]["reason"] == "disk full", done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(
-    ("typed", "meant"),
+    ("typed", "expected"),
     [
         ("-e 'key=cart 17'", {"key": "cart 17"}),
         ("-e 'key=cart id=17 face=cp'", {"key": "cart id=17", "face": "cp"}),
@@ -89,11 +89,11 @@ def test_stray_words_are_refused_with_a_command_that_works(tmp_path):
         ("'--extra-vars=only=redis, tokens'", {"only": "redis, tokens"}),
     ],
 )
-def test_holdfast_deploy_prints_the_quoted_command(typed, meant):
+def test_holdfast_deploy_prints_the_quoted_command(typed, expected):
     command = [sys.executable, ROOT / "bin/holdfast-deploy", "run", "heal_data", "-i", "none", *shlex.split(typed)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     fixed = shlex.split(done.stdout.partition("holdfast-deploy run heal_data")[2])
-    assert done.returncode == 2 and as_ansible_reads(fixed) == meant, done.stdout + done.stderr
+    assert done.returncode == 2 and as_ansible_reads(fixed) == expected, done.stdout + done.stderr
     assert extra_vars.corrected(fixed) == fixed and ("--check" in fixed) == ("--check" in typed)
 
 
@@ -107,12 +107,12 @@ def test_holdfast_deploy_prints_the_quoted_command(typed, meant):
         "-e '{reason: clients wait}' -e '@my file.yml' -e",
     ],
 )
-def test_what_ansible_reads_whole_is_left_alone(typed):
+def test_correctly_quoted_arguments_are_unchanged(typed):
     assert extra_vars.corrected(shlex.split(typed)) == shlex.split(typed)
 
 
 @pytest.mark.parametrize("text", ["east", "cart 17", 'it\'s "x" $HOME; `id`', "AD\\nina@pc", "{{ 7", "a\u202eb\u2028", "ключ"])
-def test_a_printed_option_gives_its_value_back(text):
+def test_a_printed_option_survives_the_shell_and_ansible(text):
     option = TEXT.evidence_option(text, "confirm")
     words = subprocess.run(["sh", "-c", f"printf '%s\\0' -e {option}"], capture_output=True, text=True, check=True).stdout.split("\0")
     assert option.isprintable() and as_ansible_reads(words) == {"confirm": text}
@@ -143,10 +143,10 @@ def test_the_plan_shows_no_invisible_character():
         ({"host": "A1.east.example."}, {"host": "a1.east.example"}),
         ({"host": "b1"}, {"host": "b1.east.example"}),
         ({"out": "192.0.2.2/DB_G2"}, {"out": "b1.east.example/db_g2"}),
-        ({"host": "a1"}, {}),  # two hosts
+        ({"host": "a1"}, {}),  # ambiguous: matches two hosts
     ],
 )
-def test_common_spellings_become_the_usual_one(given, changed):
+def test_common_spellings_are_normalized(given, changed):
     hosts = {"a1.east.example": ["192.0.2.1", "a"], "b1.east.example": ["192.0.2.2", "b"], "a1.west.example": ["192.0.2.3", "d"]}
     assert runbook_arguments.normalized(given, lambda: hosts) == changed
 
@@ -201,9 +201,9 @@ def test_a_host_is_found_by_an_address_that_is_a_template(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_holdfast_deploy_keeps_a_key_literal_beside_the_users_own_callbacks(tmp_path):
+def test_a_key_stays_literal_when_the_user_configures_other_callbacks(tmp_path):
     (tmp_path / "hosts").write_text("[zones]\na1 ansible_connection=local\n")
-    key = json.dumps({"key": f"{{{{ lookup('pipe', 'touch {tmp_path}/ran') }}}}"})  # without a face, so that the run is refused
+    key = json.dumps({"key": f"{{{{ lookup('pipe', 'touch {tmp_path}/ran') }}}}"})  # no mode, so the run is refused
     command = [
         sys.executable,
         ROOT / "bin/holdfast-deploy",

@@ -18,7 +18,7 @@ printf %s "$prompt" >&2; IFS= read -r given
 """
 
 
-def test_prompted_vault_and_become_passwords_under_ansible_runner(tmp_path):
+def test_cleanup_reuses_prompted_vault_and_become_passwords(tmp_path):
     write_program(tmp_path / "sudo", SUDO)
     runbook = FailingRunbook(tmp_path, ansible_become_exe=f"{tmp_path}/sudo")
     runbook.env |= {"ANSIBLE_STRATEGY": "linear", "ANSIBLE_BECOME_ALLOW_SAME_USER": "true"}
@@ -29,7 +29,7 @@ def test_prompted_vault_and_become_passwords_under_ansible_runner(tmp_path):
 
 
 @pytest.mark.long
-def test_prompted_vault_ids_with_the_operators_configuration(tmp_path):
+def test_cleanup_reuses_prompted_vault_ids_with_a_custom_config(tmp_path):
     runbook = FailingRunbook(tmp_path)
     settings = [f"roles_path={ROOT}/roles", "callbacks_enabled=holdfast_evidence", "force_color=true", "bin_ansible_callbacks=true"]
     (tmp_path / "own.cfg").write_text("\n".join(["[defaults]", *settings, "vault_identity_list=dev@prompt", "vault_id_match=true"]))
@@ -39,7 +39,7 @@ def test_prompted_vault_ids_with_the_operators_configuration(tmp_path):
 
 
 @pytest.mark.long
-def test_a_password_that_can_be_read_only_once(tmp_path):
+def test_cleanup_works_with_a_password_that_can_be_read_only_once(tmp_path):
     runbook = FailingRunbook(tmp_path)
     command = shlex.join(["python", "-m", "ansible", "playbook", str(runbook.file), "-i", f"{tmp_path}/hosts.yml", "-e", REASON])
     done = runbook.run(["bash", "-c", f"{command} --vault-password-file <(echo {VAULT_PASSWORD})"])
@@ -48,7 +48,7 @@ def test_a_password_that_can_be_read_only_once(tmp_path):
 
 @pytest.mark.long
 @pytest.mark.parametrize("strategy", ["mitogen_linear", "linear"])
-def test_a_prompted_ssh_password_with_ssh_options_and_the_inventorys_known_hosts(tmp_path, strategy):
+def test_cleanup_reuses_a_prompted_ssh_password_ssh_options_and_known_hosts(tmp_path, strategy):
     host = OwnHost(tmp_path / "own")
     hashed = subprocess.check_output(["openssl", "passwd", "-6", "for ssh only"], text=True).strip()
     (host.etc / "shadow").write_text(f"root:{hashed}:::::::\n")

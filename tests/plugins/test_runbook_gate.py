@@ -1,16 +1,16 @@
-"""No phase of a runbook begins after one that was not passed, whoever failed: the shipped runbooks on a stage (runbook_stage.py)."""
+"""The phase gate: no phase starts after a failure on any host. Real runbooks, with the stubs of runbook_stage.py."""
 
 import shutil
 
 import pytest
 from loaded_ansible import playbook
-from runbook_stage import ROLE_FACTS, RUNBOOK_ARGUMENTS, ROOT, Stage, phase_of, plays
+from runbook_stage import ROLE_FACTS, ROOT, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
 
 RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
-#: One stands for all in `bin/test`, and `bin/test proofs` has every one.
-EACH = [pytest.param(name, marks=[] if name == "dr_failover" else pytest.mark.long) for name in RUNBOOKS]
-#: Arguments without which a runbook does not begin, and what else is wrong in them.
-NEEDED = {
+#: `bin/test` covers dr_failover, and `bin/test proofs` the other runbooks.
+EACH_RUNBOOK = [pytest.param(name, marks=[] if name == "dr_failover" else pytest.mark.long) for name in RUNBOOKS]
+#: Each runbook's required arguments, with an invalid value for each.
+INVALID_ARGUMENTS = {
     "dr_failover": {"to": "wset"},
     "dr_failback": {"to": "north"},
     "dr_follow": {"to": "north"},
@@ -31,51 +31,51 @@ def stage(tmp_path_factory: pytest.TempPathFactory) -> Stage:
 
 
 def required(run):
-    """The plays that it reached, without those that may fail."""
+    """The plays that the run reached, except those that tolerate unreachable hosts."""
     return [play for play in run.reached if not plays(run.runbook)[play].get("ignore_unreachable")]
 
 
-def test_every_runbook_is_on_the_stage():
-    """A new one is tried here as soon as it is there; it only has to be known what it is given."""
-    assert sorted(RUNBOOK_ARGUMENTS) == RUNBOOKS, "say in GIVEN of runbook_stage.py what the new runbook is given"
+def test_every_runbook_has_test_arguments():
+    """A new runbook is tested automatically, once RUNBOOK_ARGUMENTS has its arguments."""
+    assert sorted(RUNBOOK_ARGUMENTS) == RUNBOOKS, "add the new runbook to RUNBOOK_ARGUMENTS in runbook_stage.py"
 
 
-@pytest.mark.parametrize("runbook", EACH)
+@pytest.mark.parametrize("runbook", EACH_RUNBOOK)
 def test_no_phase_begins_after_one_that_failed(stage, runbook):
-    whole = stage.clean_run(runbook)
-    assert whole.code == 0 and whole.records[0]["verdict"] == "passed" and len(whole.reached) > 1, whole.output
-    steps = [(play, *whole.first_call(play)) for play in required(whole)]
-    for (play, _, host), ended in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
-        assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.output
+    baseline = stage.clean_run(runbook)
+    assert baseline.code == 0 and baseline.records[0]["verdict"] == "passed" and len(baseline.reached) > 1, baseline.output
+    steps = [(play, *baseline.first_call(play)) for play in required(baseline)]
+    for (play, _, host), result in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
+        assert result.code == 2 and result.reached == [other for other in baseline.reached if other <= play], result.output
         phase = f"phase {phase_of(plays(runbook)[play])}"
-        assert f"The run ended in {phase}, as {host} failed at" in ended.output and "INCOMPLETE" not in ended.output, ended.output
-        assert ended.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
-        for record in ended.records:
+        assert f"The run ended in {phase}, as {host} failed at" in result.output and "INCOMPLETE" not in result.output, result.output
+        assert result.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
+        for record in result.records:
             assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), record
             assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), "the lock is freed"
 
 
-@pytest.mark.parametrize("runbook", EACH)
+@pytest.mark.parametrize("runbook", EACH_RUNBOOK)
 def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
-    """Open leaves out hosts that are down, unless its play needs them all. Nobody else does."""
-    whole = stage.clean_run(runbook)
+    """Only the Open phase may drop an unreachable host, and only if its play does not need every host."""
+    baseline = stage.clean_run(runbook)
     groups = [("b1",), ("d1",), ("o1",)]
-    for [dead], ended in zip(groups, stage.runs(runbook, [{"dead": group} for group in groups]), strict=True):
-        needed = [play for play in required(whole) if dead in whole.hosts(play)]
+    for [dead], result in zip(groups, stage.runs(runbook, [{"dead": group} for group in groups]), strict=True):
+        needed = [play for play in required(baseline) if dead in baseline.hosts(play)]
         if not needed:
-            assert (ended.code, required(ended)) == (0, required(whole)), ended.output
+            assert (result.code, required(result)) == (0, required(baseline)), result.output
             continue
         first = plays(runbook)[needed[0]]
-        if phase_of(first) == "1 Open" and "any_errors_fatal" not in first and whole.hosts(needed[0]) != [dead]:
-            assert ended.code == 4 and dead not in [host for _, _, host in ended.called], ended.output
+        if phase_of(first) == "1 Open" and "any_errors_fatal" not in first and baseline.hosts(needed[0]) != [dead]:
+            assert result.code == 4 and dead not in [host for _, _, host in result.called], result.output
             continue
-        assert ended.code != 0 and max(ended.reached, default=0) <= needed[0], ended.output
-        assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in ended.output, ended.output
+        assert result.code != 0 and max(result.reached, default=0) <= needed[0], result.output
+        assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in result.output, result.output
 
 
-@pytest.mark.parametrize("runbook", sorted(NEEDED))
-def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, runbook):
-    needed = NEEDED[runbook]
+@pytest.mark.parametrize("runbook", sorted(INVALID_ARGUMENTS))
+def test_missing_or_invalid_arguments_are_explained_before_any_change(stage, runbook):
+    needed = INVALID_ARGUMENTS[runbook]
     for refused in stage.runs(runbook, [{"without": tuple(needed)}, dict.fromkeys(needed, ""), needed]):
         assert refused.code == 2 and not refused.called and not refused.records, refused.output
         for argument in needed:
@@ -83,7 +83,7 @@ def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, r
         assert "Nothing was changed." in refused.output and "is undefined" not in refused.output, refused.output
 
 
-@pytest.mark.parametrize("runbook", EACH)
+@pytest.mark.parametrize("runbook", EACH_RUNBOOK)
 def test_a_runbook_without_a_reason_is_refused(stage, runbook):
     refused = stage.run(runbook, without=("reason",))
     assert refused.code == 2 and not refused.called and "8 characters" in refused.output, refused.output
@@ -91,23 +91,23 @@ def test_a_runbook_without_a_reason_is_refused(stage, runbook):
 
 @pytest.mark.long
 def test_a_rollout_stores_the_inventory_and_is_not_rolled_back_if_it_cannot(stage):
-    whole = stage.clean_run("deploy")
-    [play] = [play for play, entry, host in whole.called if (entry, host) == ("backup/inventory", "o1")]
-    ended = stage.run("deploy", broken=whole.first_call(play)[0])
-    assert (ended.code, ended.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in ended.output, ended.output
+    baseline = stage.clean_run("deploy")
+    [play] = [play for play, entry, host in baseline.called if (entry, host) == ("backup/inventory", "o1")]
+    result = stage.run("deploy", broken=baseline.first_call(play)[0])
+    assert (result.code, result.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in result.output, result.output
 
 
-def test_going_back_begins_with_one_zone_of_each_region(stage):
-    whole = stage.clean_run("roll_back")
-    steps = [f"{entry} {host}" for _, entry, host in whole.called if entry in ("app/main", "app/ready")]
-    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], whole.output
+def test_a_rollback_starts_with_one_zone_of_each_region(stage):
+    baseline = stage.clean_run("roll_back")
+    steps = [f"{entry} {host}" for _, entry, host in baseline.called if entry in ("app/main", "app/ready")]
+    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], baseline.output
 
 
-def test_healing_asks_only_if_something_can_be_healed(stage):
-    alike = {"__region_differences": {"healable": 0, "unread": {}, "causes": []}}
+def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
+    identical = {"__region_differences": {"healable": 0, "unread": {}, "causes": []}}
     done, refused, *wrong = stage.runs(
         "heal_data",
-        [{"without": ("confirm",), **alike}, {"without": ("confirm",)}, {"key": "k"}, {"face": "cp"}, {"face": "pc", "key": "k"}],
+        [{"without": ("confirm",), **identical}, {"without": ("confirm",)}, {"key": "k"}, {"face": "cp"}, {"face": "pc", "key": "k"}],
     )
     called = {entry for _, entry, _ in done.called}
     assert done.code == 0 and called > {"region/differences", "drill/client"} and not called & {"region/heal", "region/healed"}, done.output
@@ -117,7 +117,7 @@ def test_healing_asks_only_if_something_can_be_healed(stage):
         assert run.code == 2 and not run.called and "-e mode=cp -e key=<key>" in run.output, run.output
 
 
-def test_a_host_that_lives_is_taken_out_and_the_run_ends_well_before_anything_is_made_anew(stage):
+def test_replacing_a_running_host_drains_it_and_stops_before_rebuilding(stage):
     done = stage.run("replace_host", __upkeep_plan=ROLE_FACTS["__upkeep_plan"] | {"lives": True})
     called = {entry for _, entry, _ in done.called}
     assert done.code == 0 and done.records[0]["verdict"] == "passed", done.output
@@ -156,19 +156,19 @@ SMALL = """
 
 
 @pytest.mark.parametrize("strategy", ["mitogen_linear", "linear"])
-def test_what_is_meant_is_passed_and_a_batch_that_failed_is_not(tmp_path, strategy):
-    """With each of the strategies, and a host that SSH really does not reach."""
+def test_handled_failures_pass_the_gate_and_a_failed_batch_does_not(tmp_path, strategy):
+    """Covers both strategies, with a host that is really unreachable over SSH."""
     (tmp_path / "runbooks").mkdir()
     (tmp_path / "runbooks/small.yml").write_text(SMALL)
     here = "".join(f"{name} ansible_connection=local\n" for name in ("one", "two", "three"))
     (tmp_path / "hosts").write_text(f"[here]\n{here}[away]\ngone ansible_host=127.0.0.1 ansible_port=1\n")
-    ended = playbook(tmp_path / "runbooks/small.yml", "-i", tmp_path / "hosts", ANSIBLE_STRATEGY=strategy)
-    assert ended.returncode != 0 and "The run ended in phase 4 Prepare, as two failed" in ended.stdout, ended.stdout + ended.stderr
+    result = playbook(tmp_path / "runbooks/small.yml", "-i", tmp_path / "hosts", ANSIBLE_STRATEGY=strategy)
+    assert result.returncode != 0 and "The run ended in phase 4 Prepare, as two failed" in result.stdout, result.stdout + result.stderr
     assert (tmp_path / "done").read_text().splitlines() == ["one prepares", "two prepares"]
 
 
-def test_no_runbook_runs_unwatched(tmp_path):
-    """Whatever the environment says: without the plugin nobody shuts the gate. All begin alike (tests/policy/test_playbooks.py)."""
+def test_a_runbook_is_refused_without_the_callback_plugin(tmp_path):
+    """The plugin enforces the gate. One runbook is enough, because all start the same way (tests/policy/test_playbooks.py)."""
     (tmp_path / "another.cfg").touch()
     unwatched = Stage(tmp_path / "stage", ANSIBLE_CONFIG=f"{tmp_path}/another.cfg", ANSIBLE_STRATEGY="linear")
     refused = unwatched.run("dr_failover", without=("to",))
@@ -177,7 +177,7 @@ def test_no_runbook_runs_unwatched(tmp_path):
 
 @pytest.mark.long
 def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
-    """Ansible alone moves the public names after a phase 1 that two hosts did not pass."""
+    """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
     shutil.copytree(ROOT / "plugins", tmp_path / "open/plugins")
     (tmp_path / "open/cli").symlink_to(ROOT / "cli")
     gate = tmp_path / "open/plugins/ansible_patches/runbook_gate.py"
@@ -187,5 +187,5 @@ def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)  # the callbacks next to a playbook come first
     (tmp_path / "open/playbooks").symlink_to(ROOT / "playbooks")
     ungated._file = lambda runbook: tmp_path / f"open/runbooks/{runbook}.yml"
-    ended = ungated.run("dr_failback", dead=("a1", "b1"))
-    assert "dns_failover/point" in [entry for _, entry, _ in ended.called], ended.output
+    result = ungated.run("dr_failback", dead=("a1", "b1"))
+    assert "dns_failover/point" in [entry for _, entry, _ in result.called], result.output

@@ -27,7 +27,7 @@ SAME = """
       rescue:
         - ansible.builtin.file: {path: /no/such/file, state: file}
 """
-MEET = """
+RENDEZVOUS = """
 - hosts: all
   gather_facts: false
   tasks:
@@ -35,7 +35,7 @@ MEET = """
     - ansible.builtin.shell: "{{ 'kill -KILL $PPID' if inventory_hostname == 'two' else 'sleep 0.2' }}"
     - ansible.builtin.ping:
 """
-ALONE = """
+EXCLUSIVE = """
 - hosts: all
   gather_facts: false
   tasks:
@@ -80,13 +80,13 @@ def test_the_results_are_those_of_worker_processes(tmp_path):
 
 
 def test_hosts_work_in_parallel_and_a_lost_one_does_not_affect_the_other(tmp_path):
-    done = subprocess.run(command(tmp_path, MEET), cwd=ROOT, capture_output=True, text=True)
+    done = subprocess.run(command(tmp_path, RENDEZVOUS), cwd=ROOT, capture_output=True, text=True)
     recap = re.findall(r"(\w+) +: ok=(\d) .* unreachable=(\d) +failed=(\d)", done.stdout)
     assert recap == [("one", "3", "0", "0"), ("two", "1", "1", "0")], done.stdout + done.stderr
 
 
-def test_forks_limits_the_hosts_at_work(tmp_path):
-    done = subprocess.run(command(tmp_path, ALONE, "--forks=1"), cwd=ROOT, capture_output=True, text=True)
+def test_forks_limits_the_parallel_hosts(tmp_path):
+    done = subprocess.run(command(tmp_path, EXCLUSIVE, "--forks=1"), cwd=ROOT, capture_output=True, text=True)
     assert done.returncode == 0 and done.stdout.count("changed=1") == 2, done.stdout + done.stderr
 
 

@@ -97,7 +97,7 @@ def test_every_inventory_format_gives_the_same_topology(tmp_path, form):
     run(tmp_path, FORMATS[form], tasks)
 
 
-def test_extra_variables_and_added_hosts_count(tmp_path):
+def test_extra_variables_and_add_host_change_the_topology(tmp_path):
     added = {"ansible.builtin.add_host": {"name": "w1", "ansible_host": "198.51.100.9"}}
     tasks = [equal(node_addresses=["198.51.100.1", "192.0.2.1"]), added, equal(node_addresses=["198.51.100.9", "192.0.2.1"])]
     run(tmp_path, FORMATS["yaml"], tasks, "-e", "main_region=west")

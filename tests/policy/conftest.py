@@ -1,6 +1,6 @@
-"""The repository read as data. A rule is a function that takes a directory and returns what is wrong in it, one line each.
+"""Helpers for policy tests. A rule is a function that takes a source tree and returns its violations, one line each.
 
-Every rule has a control: a small tree that obeys all rules (`good_tree`), broken in one place, on which the rule must object.
+Every rule has a negative control: a small valid tree (`GOOD`) with one deliberate defect, which the rule must report.
 """
 
 import re
@@ -25,7 +25,7 @@ def write(root: Path, files: dict[str, str]) -> Path:
 
 
 def break_tree(root: Path, name: str, old: str, new: str) -> Path:
-    """Replace `old` by `new` in a file of the tree; `old` == "" makes the file, `new` == "" without `old` removes it."""
+    """Replace `old` with `new` in a file. An empty `old` creates the file, or deletes it if `new` is empty too."""
     path = root / name
     if not old and not new:
         path.unlink()
@@ -45,18 +45,18 @@ def rule_tests(rules: list[Rule], good: dict[str, str], breaks: list[Break]) -> 
     ids = [f"{rule.__name__}-{number}" for number, (rule, *_) in enumerate(breaks)]
 
     @each_rule
-    def test_project(rule):
+    def test_project_passes(rule):
         assert rule(ROOT) == []
 
     @each_rule
-    def test_good_tree(rule, tree):
+    def test_valid_tree_passes(rule, tree):
         assert rule(tree(good)) == []
 
     @pytest.mark.parametrize(("rule", "name", "old", "new"), breaks, ids=ids)
-    def test_control(rule, name, old, new, tree):
+    def test_broken_tree_fails(rule, name, old, new, tree):
         assert rule(break_tree(tree(good), name, old, new)) != []
 
-    return test_project, test_good_tree, test_control
+    return test_project_passes, test_valid_tree_passes, test_broken_tree_fails
 
 
 @pytest.fixture

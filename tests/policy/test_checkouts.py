@@ -1,4 +1,4 @@
-"""A checkout runs wherever it is made: Git on Windows is told to write Windows line ends, with which no shell runs a script."""
+"""A checkout on Windows must keep LF line endings. Git's default there is CRLF, which breaks shell scripts."""
 
 import shutil
 import subprocess
@@ -14,7 +14,7 @@ def git(place: Path, *arguments: str | Path) -> str:
 
 
 def changed_by_windows(place: Path, files: list[Path]) -> list[str]:
-    """The files that Git writes otherwise than they are, where it is set up as its installer for Windows does it."""
+    """The files that differ after a clone with core.autocrlf=true, the default on Windows."""
     for path in files:
         copy = place / "from" / path.relative_to(ROOT)
         copy.parent.mkdir(parents=True, exist_ok=True)
@@ -34,5 +34,5 @@ def test_no_file_is_changed_by_a_checkout_on_windows(tmp_path):
     assert changed_by_windows(tmp_path, files) == []
 
 
-def test_control(tmp_path):
+def test_control_without_gitattributes_a_script_is_changed(tmp_path):
     assert changed_by_windows(tmp_path, [ROOT / "app/compose/make-secrets.sh"]) == ["app/compose/make-secrets.sh"]

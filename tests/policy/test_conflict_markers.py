@@ -16,4 +16,4 @@ def no_conflict_markers(root: Path) -> list[str]:
 GOOD = {".gitignore": ".lab/\napp/.env\n", ".lab/log": "=======\n", "app/.env": "=======\n", "docs/x.md": "Overview\n========\n"}
 BREAKS: list[Break] = [(no_conflict_markers, "docs/x.md", "========", marker) for marker in ("<<<<<<< HEAD", "=======", ">>>>>>> main")]
 
-test_project, test_good_tree, test_control = rule_tests([no_conflict_markers], GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests([no_conflict_markers], GOOD, BREAKS)

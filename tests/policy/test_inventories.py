@@ -1,4 +1,4 @@
-"""The production example is complete, and holds no secret and nothing of the lab."""
+"""The production example is complete, and contains no secrets or lab settings."""
 
 import re
 from collections.abc import Iterator
@@ -9,10 +9,10 @@ from typing import Any
 from conftest import ROOT, SECRET, Break, rule_tests
 from role_sources import load
 
-REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # none where what would use it is not there
+REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # may be empty when its feature is off
 LOOKS_SECRET = re.compile(r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S)
 CONTAINERS = "inventories/lab/group_vars/all/containers.yml"
-FOR_EXAMPLES = re.compile(r"192\.0\.2\.\d+|198\.51\.100\.\d+|203\.0\.113\.\d+|127\.0\.0\.1")
+EXAMPLE_ADDRESS = re.compile(r"192\.0\.2\.\d+|198\.51\.100\.\d+|203\.0\.113\.\d+|127\.0\.0\.1")
 
 
 def production(root: Path) -> Path:
@@ -20,21 +20,21 @@ def production(root: Path) -> Path:
 
 
 def variable_files(root: Path) -> dict[Path, dict[str, Any]]:
-    """What the example decides and what is made of that, but the vault, which is encrypted."""
+    """The variables of the example and of playbooks/group_vars, by file. The encrypted vault is skipped."""
     found = sorted([*production(root).glob("group_vars/**/*.yml"), *root.glob("playbooks/group_vars/*.yml")])
     return {path: load(path) or {} for path in found if path.name != "vault.yml"}
 
 
-def values(held: Any, name: str = "") -> Iterator[tuple[str, Any]]:
+def values(variables: Any, name: str = "") -> Iterator[tuple[str, Any]]:
     """Every leaf with the name of the variable or key it belongs to."""
-    if isinstance(held, dict):
-        for key, value in held.items():
+    if isinstance(variables, dict):
+        for key, value in variables.items():
             yield from values(value, str(key))
-    elif isinstance(held, list):
-        for value in held:
+    elif isinstance(variables, list):
+        for value in variables:
             yield from values(value, name)
     else:
-        yield name, held
+        yield name, variables
 
 
 def lab_settings_have_reasons(root: Path) -> list[str]:
@@ -47,47 +47,49 @@ def main_options(spec: Path) -> dict[str, dict[str, Any]]:
 
 
 def sets_what_roles_require(root: Path) -> list[str]:
-    """Every option without a default is set, but those that the playbooks give."""
-    given = {name for held in variable_files(root).values() for name in held}
+    """Every required role option is set by the inventory or by a playbook."""
+    given = {name for variables in variable_files(root).values() for name in variables}
     given |= set(re.findall(r"^ +(\w+):", "".join(path.read_text() for path in (root / "playbooks").glob("*.yml")), re.M))
-    wrong = []
+    violations = []
     for spec in sorted(root.glob("roles/*/meta/argument_specs.yml")):
-        wrong += [
+        violations += [
             f"{name} is required and not set" for name, option in main_options(spec).items() if option.get("required") and name not in given
         ]
-    return wrong
+    return violations
 
 
 def secrets_come_from_the_vault(root: Path) -> list[str]:
-    wrong = []
-    for path, held in variable_files(root).items():
-        for name, value in held.items():
+    violations = []
+    for path, variables in variable_files(root).items():
+        for name, value in variables.items():
             if name.startswith("vault_"):
-                wrong.append(f"{path.name}: {name} is defined outside the vault")
+                violations.append(f"{path.name}: {name} is defined outside the vault")
             elif SECRET.search(name):
                 reference = REFERENCE.fullmatch(str(value))
                 if not reference or not (reference[1].startswith("vault_") or SECRET.search(reference[1])):
-                    wrong.append(f"{path.name}: {name} does not come from a vault_ variable")
-        wrong += [f"{path.name}: {name} looks like a secret" for name, value in values(held) if LOOKS_SECRET.fullmatch(str(value))]
-        wrong += [
+                    violations.append(f"{path.name}: {name} does not come from a vault_ variable")
+        violations += [
+            f"{path.name}: {name} looks like a secret" for name, value in values(variables) if LOOKS_SECRET.fullmatch(str(value))
+        ]
+        violations += [
             f"{path.name}: {name} gives a vault_ variable a default"
-            for name, value in values(held)
+            for name, value in values(variables)
             if re.search(r"vault_\w+ *\|", str(value))
         ]
-    return wrong
+    return violations
 
 
 def preflight_knows_switches_and_lists(root: Path) -> list[str]:
-    """What a user decides as true or false, or as a list of names: other text would be taken for something else."""
+    """Preflight must check the type of every boolean and string list, because a plain string would be misinterpreted."""
     options = {name: option for spec in root.glob("roles/*/meta/argument_specs.yml") for name, option in main_options(spec).items()}
     known = {name for play in load(root / "playbooks/preflight.yml") for names in play.get("vars", {}).values() for name in names}
-    wrong = []
-    for held in variable_files(root).values():
-        for name, value in held.items():
+    violations = []
+    for variables in variable_files(root).values():
+        for name, value in variables.items():
             of_names = isinstance(value, list) and options.get(name, {}).get("elements") == "str" and "{{" not in str(value)
             if (isinstance(value, bool) or of_names) and name not in known:
-                wrong.append(f"playbooks/preflight.yml does not check {name}")
-    return wrong
+                violations.append(f"playbooks/preflight.yml does not check {name}")
+    return violations
 
 
 def vault_is_encrypted(root: Path) -> list[str]:
@@ -96,20 +98,27 @@ def vault_is_encrypted(root: Path) -> list[str]:
 
 
 def readme_lists_the_vault(root: Path) -> list[str]:
-    used = {name for held in variable_files(root).values() for _, value in values(held) for name in re.findall(r"vault_\w+", str(value))}
+    used = {
+        name
+        for variables in variable_files(root).values()
+        for _, value in values(variables)
+        for name in re.findall(r"vault_\w+", str(value))
+    }
     listed = set(re.findall(r"^\| `(vault_\w+)`", (production(root) / "README.md").read_text(), re.M))
     return [f"{name} is only in the README or only used" for name in sorted(used ^ listed)]
 
 
 def holds_nothing_of_the_lab(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for path in [production(root) / "hosts.yml", *variable_files(root)]:
         settings = re.sub(r"^\s*#.*$", "", path.read_text(), flags=re.M)
-        wrong += [
+        violations += [
             f"{path.name}: {found}" for found in re.findall(r"\blab[_-]\w+|\.lab\b|StrictHostKeyChecking|UserKnownHostsFile", settings)
         ]
-        wrong += [f"{path.name}: {found}" for found in re.findall(r"\d+\.\d+\.\d+\.\d+", settings) if not FOR_EXAMPLES.fullmatch(found)]
-    return wrong
+        violations += [
+            f"{path.name}: {found}" for found in re.findall(r"\d+\.\d+\.\d+\.\d+", settings) if not EXAMPLE_ADDRESS.fullmatch(found)
+        ]
+    return violations
 
 
 def nothing_is_latest(root: Path) -> list[str]:
@@ -171,7 +180,7 @@ BREAKS: list[Break] = [
 ]
 
 
-test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_host_keys_are_checked():

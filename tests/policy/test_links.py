@@ -23,4 +23,4 @@ def links_resolve(root):
 
 GOOD = {".gitignore": "", "README.md": "[a](docs/a.md#the-dns-records) [b](https://example.net/x)\n", "docs/a.md": "# The `DNS` records\n"}
 BREAKS = [(links_resolve, "docs/a.md", "records", "names"), (links_resolve, "README.md", "docs/a", "docs/b")]
-test_project, test_good_tree, test_control = rule_tests([links_resolve], GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests([links_resolve], GOOD, BREAKS)

@@ -1,6 +1,6 @@
-"""Steps for the control machine run there, whatever the inventory says: its variables win over `connection` and `become`.
+"""Steps for the control machine must run locally, although inventory variables override `connection` and `become`.
 
-A step is either for the host `localhost`, which plugins/vars/control_machine.py pins, or pins the same variables itself.
+A step either targets `localhost`, whose variables plugins/vars/control_machine.py pins, or pins the same variables itself.
 """
 
 import configparser
@@ -28,15 +28,15 @@ def steps(root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
 def local_steps_stay_local(root: Path) -> list[str]:
     settings = configparser.ConfigParser(interpolation=None)
     settings.read(root / "ansible.cfg")
-    wrong = [] if settings["defaults"].get("vars_plugins") == "plugins/vars" else ["ansible.cfg: vars_plugins is not plugins/vars"]
+    violations = [] if settings["defaults"].get("vars_plugins") == "plugins/vars" else ["ansible.cfg: vars_plugins is not plugins/vars"]
     for path, step in steps(root):
         where, given = f"{path.relative_to(root)}: {step.get('name')}", step.get("vars") or {}
         local = "local" in (step.get("connection"), given.get("ansible_connection"))
         if local and "localhost" not in (step.get("hosts"), step.get("delegate_to")) and not PINNED.items() <= given.items():
-            wrong.append(f"{where}: runs locally for other hosts, and needs the vars {PINNED}")
+            violations.append(f"{where}: runs locally for other hosts, and needs the vars {PINNED}")
         if "local_action" in step or step.get("delegate_to") in ("127.0.0.1", "::1"):
-            wrong.append(f"{where}: write delegate_to: localhost")
-    return wrong
+            violations.append(f"{where}: write delegate_to: localhost")
+    return violations
 
 
 GOOD = {
@@ -47,11 +47,11 @@ GOOD = {
 }
 
 
-def test_project():
+def test_project_passes():
     assert local_steps_stay_local(ROOT) == []
 
 
-def test_good_tree(tree):
+def test_valid_tree_passes(tree):
     assert local_steps_stay_local(tree(GOOD)) == []
 
 
@@ -66,5 +66,5 @@ def test_good_tree(tree):
         ("roles/lamp/tasks/main.yml", "delegate_to: localhost", "connection: local"),
     ],
 )
-def test_control(name, old, new, tree):
+def test_broken_tree_fails(name, old, new, tree):
     assert local_steps_stay_local(break_tree(tree(GOOD), name, old, new)) != []

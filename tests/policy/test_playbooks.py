@@ -1,4 +1,4 @@
-"""Playbooks are desired state; runbooks are ordered action, in always the same phases."""
+"""Structure rules for playbooks, which describe a desired state, and runbooks, which follow a fixed sequence of phases."""
 
 import re
 from pathlib import Path
@@ -20,30 +20,30 @@ def runbooks(root: Path) -> list[Path]:
 
 
 def site_only_imports(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for play in load(root / "playbooks/site.yml"):
         if set(play) != {"name", "ansible.builtin.import_playbook"}:
-            wrong.append(f"site.yml: {play.get('name')!r} does more than import a playbook")
+            violations.append(f"site.yml: {play.get('name')!r} does more than import a playbook")
         elif not (root / "playbooks" / play["ansible.builtin.import_playbook"]).is_file():
-            wrong.append(f"site.yml: {play['ansible.builtin.import_playbook']} does not exist")
-    return wrong
+            violations.append(f"site.yml: {play['ansible.builtin.import_playbook']} does not exist")
+    return violations
 
 
 def plays_have_tags(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for path in playbooks(root):
         for play in load(path):
             if "ansible.builtin.import_playbook" in play:
                 continue
             listed = [role for role in play.get("roles", []) if not (isinstance(role, dict) and role.get("tags"))]
             if not play.get("tags") and (listed or not play.get("roles")):
-                wrong.append(f"{path.name}: {play.get('name')!r} has no tags")
-            wrong += [f"{path.name}: the task {task.get('name')!r} has tags" for task in play.get("tasks", []) if "tags" in task]
-    return wrong
+                violations.append(f"{path.name}: {play.get('name')!r} has no tags")
+            violations += [f"{path.name}: the task {task.get('name')!r} has tags" for task in play.get("tasks", []) if "tags" in task]
+    return violations
 
 
 def titles(plays: list[dict[str, Any]]) -> list[str]:
-    """Names of plays and of the blocks directly in them, in order: where a runbook's phases stand."""
+    """The names of plays and their top-level blocks, in order. These carry a runbook's phase titles."""
     found = []
     for play in plays:
         found.append(str(play.get("name", "")))
@@ -55,51 +55,53 @@ def titles(plays: list[dict[str, Any]]) -> list[str]:
 
 
 def runbooks_have_their_phases(root: Path) -> list[str]:
-    """`<number> <title>`, numbered as in the table of runbooks/README.md; one with nothing to do is left out."""
-    wrong = []
+    """Phases are named `<number> <title>`, as in runbooks/README.md. An empty phase is omitted."""
+    violations = []
     for path in runbooks(root):
         found = [match for title in titles(load(path)) if (match := re.match(r"(\d+)\.? (\w+)", title))]
         numbers = [int(match[1]) for match in found]
         for match in found:
             if match[2] not in PHASES or PHASES.index(match[2]) + 1 != int(match[1]):
-                wrong.append(f"{path.name}: {match[0]!r} is no phase; they are " + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1)))
+                violations.append(
+                    f"{path.name}: {match[0]!r} is no phase; they are " + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1))
+                )
         names = [play.get("name") for play in load(path)]
-        wrong += [f"{path.name}: several plays are named {name!r}" for name in set(names) if names.count(name) > 1]
+        violations += [f"{path.name}: several plays are named {name!r}" for name in set(names) if names.count(name) > 1]
         if numbers != sorted(numbers):
-            wrong.append(f"{path.name}: the phases are out of order: {numbers}")
+            violations.append(f"{path.name}: the phases are out of order: {numbers}")
         for needed in ("Open", "Preflight", "Verify", "Close"):
             if needed not in [match[2] for match in found]:
-                wrong.append(f"{path.name}: there is no phase {needed}")
-    return wrong
+                violations.append(f"{path.name}: there is no phase {needed}")
+    return violations
 
 
 def runbooks_begin_with_their_arguments(root: Path) -> list[str]:
-    """The first play looks at the command, on no host, and cannot be left out: no group, argument, tag or missing plugin gets around it."""
-    wrong = []
+    """The first play validates the arguments without contacting a host. No group, argument, tag or missing plugin may bypass it."""
+    violations = []
     for path in runbooks(root):
         first = load(path)[0]
         task = (first.get("tasks") or [{}])[0]
         if task.get("ansible.builtin.import_role") != {"name": "evidence", "tasks_from": "arguments"} or task.get("run_once") is not True:
-            wrong.append(f"{path.name}: does not begin with role evidence, tasks_from: arguments, and run_once: true")
+            violations.append(f"{path.name}: does not begin with role evidence, tasks_from: arguments, and run_once: true")
         if (first.get("hosts"), first.get("any_errors_fatal"), first.get("tags")) != ("all", True, "always"):
-            wrong.append(f"{path.name}: the first play is not for hosts: all, with any_errors_fatal: true and tags: always")
-    return wrong
+            violations.append(f"{path.name}: the first play is not for hosts: all, with any_errors_fatal: true and tags: always")
+    return violations
 
 
 def phases_of_one_play_end_together(root: Path) -> list[str]:
-    """The gate stands between plays. In a play with several phases only any_errors_fatal keeps the next one from its other hosts."""
-    wrong = []
+    """The gate acts only between plays. Within a play, only any_errors_fatal stops the other hosts from starting the next phase."""
+    violations = []
     for path in runbooks(root):
         for play in load(path):
             inside = [title for title in titles([play]) if re.match(r"\d+\.? \w+", title)]
             if len(inside) > 1 and play.get("any_errors_fatal") is not True:
-                wrong.append(f"{path.name}: {', '.join(inside)} stand in one play without any_errors_fatal: true")
-    return wrong
+                violations.append(f"{path.name}: {', '.join(inside)} stand in one play without any_errors_fatal: true")
+    return violations
 
 
 def runbooks_leave_evidence(root: Path) -> list[str]:
-    """Open, Close and, before a Switch, Confirm are role evidence's; Open cannot be left out by tags."""
-    wrong = []
+    """Open, Close and, before a Switch, Confirm must use role evidence. Tags must not be able to skip Open."""
+    violations = []
     for path in runbooks(root):
         plays, entered = load(path), []
         for play in plays:
@@ -108,29 +110,29 @@ def runbooks_leave_evidence(root: Path) -> list[str]:
                 if used.get("name") == "evidence":
                     entered.append(used.get("tasks_from", "main"))
                     if entered[-1] == "open" and play.get("tags") not in ("always", ["always"]):
-                        wrong.append(f"{path.name}: the play that opens the run has no tags: always")
+                        violations.append(f"{path.name}: the play that opens the run has no tags: always")
         needed = ["open", "close"] + (["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else [])
-        wrong += [f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered]
-    return wrong
+        violations += [f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered]
+    return violations
 
 
 def runbooks_have_their_header(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for path in runbooks(root):
         text = path.read_text()
         header = "".join(line for line in text.splitlines(keepends=True) if line.startswith("#"))
-        wrong += [f"{path.name}: the header has no '{part}:'" for part in HEADER if not re.search(rf"^# {part}: \S", header, re.M)]
+        violations += [f"{path.name}: the header has no '{part}:'" for part in HEADER if not re.search(rf"^# {part}: \S", header, re.M)]
         inverse = re.search(r"^# Rollback: (\S+\.yml)", header, re.M)
         if not inverse or not ((root / "runbooks" / inverse[1]).is_file() or (root / inverse[1]).is_file()):
-            wrong.append(f"{path.name}: the inverse is no file in runbooks/ and none from the top (such as playbooks/site.yml)")
+            violations.append(f"{path.name}: the inverse is no file in runbooks/ and none from the top (such as playbooks/site.yml)")
         if f"holdfast-deploy run {path.stem} -i " not in header:
-            wrong.append(f"{path.name}: the header has no command that runs this file")
-    return wrong
+            violations.append(f"{path.name}: the header has no command that runs this file")
+    return violations
 
 
 def runbooks_read_what_is_set(root: Path) -> list[str]:
-    """A role's own variables end with the play that imports it. What a later play needs of it must be a fact."""
-    facts, wrong = set(), []
+    """A role's variables go out of scope with the play that imports it, so later plays may only use its facts."""
+    facts, violations = set(), []
     for task in (task for role in roles(root) for _, task in role_tasks(role)):
         facts |= {*(task.get("ansible.builtin.set_fact") or {}), task.get("register")}
     for path in runbooks(root):
@@ -140,8 +142,8 @@ def runbooks_read_what_is_set(root: Path) -> list[str]:
             used = {(task.get("ansible.builtin.import_role") or {}).get("name") for task in inside} - {None}
             own = {name for role in used if (kept := root / f"roles/{role}/vars/main.yml").is_file() for name in load(kept) or {}}
             named = set(re.findall(r"\b__[a-z]\w*", str(play.get("tasks"))))
-            wrong += [f"{path.name}: nothing has set {name} in {play.get('name')!r}" for name in sorted(named - facts - given - own)]
-    return wrong
+            violations += [f"{path.name}: nothing has set {name} in {play.get('name')!r}" for name in sorted(named - facts - given - own)]
+    return violations
 
 
 RULES = [
@@ -229,7 +231,7 @@ BREAKS: list[Break] = [
 ]
 
 
-test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_there_are_playbooks():

@@ -1,4 +1,4 @@
-"""Holdfast's own hosts are asked directly: Ansible's HTTP modules obey https_proxy, and Python reads no networks in no_proxy."""
+"""Requests to Holdfast's hosts must set use_proxy: false. Ansible obeys https_proxy, and Python ignores CIDR ranges in no_proxy."""
 
 from pathlib import Path
 
@@ -15,9 +15,9 @@ def requests_use_no_proxy(root: Path) -> list[str]:
     ]
 
 
-def test_project():
+def test_project_passes():
     assert requests_use_no_proxy(ROOT) == []
 
 
-def test_control(tree):
+def test_broken_tree_fails(tree):
     assert requests_use_no_proxy(tree({"roles/lamp/tasks/main.yml": "- {name: Ask, ansible.builtin.uri: {url: x}}"})) != []

@@ -1,11 +1,11 @@
-"""Imports in app/ run one way, and the algorithms touch nothing: so they can be run in a simulator as they are."""
+"""Import rules for app/: imports follow the layers, and the algorithms do no I/O, so that simulators can run them unchanged."""
 
 import ast
 from pathlib import Path
 
 from conftest import ROOT, Break, rule_tests
 
-#: Lowest first. A folder, or a module that stands in none, imports only what is on a line above its own.
+#: Layers, lowest first. A package or top-level module may import only from earlier lines.
 ORDER = """
 locks ticks
 __init__ errors versions moments given_text escaping
@@ -21,20 +21,20 @@ cli
 __main__
 """
 PURE = {"cp.registers", "cp.ballot", "cp.listing", "ap.positions", "versions", "kinds", "nodes.breaker", "nodes.guard", "keys"}
-PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # what an algorithm is told and what it answers with
+PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # the algorithms' input and output types
 IMPURE = set("asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib uuid".split())
 FLASK = {"server.api", "server.fast_path", "server.worker"}
 REDIS = {"nodes.link"}
 
 
 def modules(root: Path) -> dict[str, Path]:
-    """The package's modules by their dotted path below `holdfast`: two folders may each have a `command`."""
+    """The modules by dotted path below `holdfast`, because file names repeat across packages."""
     package = root / "app/src/holdfast"
     return {".".join(path.relative_to(package).with_suffix("").parts): path for path in sorted(package.rglob("*.py"))}
 
 
 def imports(known: dict[str, Path], name: str) -> tuple[set[str], set[str]]:
-    """(the package's own modules, the first names of foreign ones) that one of the ``known`` imports, anywhere in it."""
+    """Return (holdfast modules, top-level external packages) that module ``name`` imports, including inside functions."""
     own: set[str] = set()
     foreign: set[str] = set()
     for node in ast.walk(ast.parse(known[name].read_text())):
@@ -49,48 +49,48 @@ def imports(known: dict[str, Path], name: str) -> tuple[set[str], set[str]]:
             if first != "holdfast":
                 foreign.add(first)
             else:
-                itself = rest in known or f"{rest}.__init__" in known
-                own.add(rest if itself else rest.rpartition(".")[0] or "__init__")  # of a function, its module
+                is_module = rest in known or f"{rest}.__init__" in known
+                own.add(rest if is_module else rest.rpartition(".")[0] or "__init__")  # an imported name counts as its module
     return own, foreign
 
 
 def algorithms_are_pure(root: Path) -> list[str]:
-    wrong, known = [], modules(root)
+    violations, known = [], modules(root)
     for name in known:
         if name in PURE:
             own, foreign = imports(known, name)
-            wrong += [f"{name} is an algorithm and imports {other}" for other in sorted(foreign & IMPURE | own - PURE_MAY_USE)]
-    return wrong
+            violations += [f"{name} is an algorithm and imports {other}" for other in sorted(foreign & IMPURE | own - PURE_MAY_USE)]
+    return violations
 
 
 def imports_run_one_way(root: Path) -> list[str]:
     level = {name: number for number, line in enumerate(ORDER.strip().splitlines()) for name in line.split()}
-    wrong, known = [], modules(root)
+    violations, known = [], modules(root)
     for name in known:
         place = name.split(".")[0]
         if place not in level:
-            wrong.append(f"{place} has no place in ORDER")
+            violations.append(f"{place} has no place in ORDER")
             continue
         others = {other.split(".")[0] for other in imports(known, name)[0]} - {place}
-        wrong += [f"{name} imports {other}, which is not below {place}" for other in others if level.get(other, 99) >= level[place]]
-    return sorted(wrong)
+        violations += [f"{name} imports {other}, which is not below {place}" for other in others if level.get(other, 99) >= level[place]]
+    return sorted(violations)
 
 
 def folders_import_nothing(root: Path) -> list[str]:
-    """What an `__init__.py` imports is there before the server's worker has patched the standard library."""
+    """Imports in an `__init__.py` would run before the server's worker has monkey-patched the standard library."""
     known = modules(root)
     return [f"{name} imports something" for name in known if name.endswith("__init__") and any(imports(known, name))]
 
 
 def frameworks_stay_in_their_place(root: Path) -> list[str]:
-    wrong, known = [], modules(root)
+    violations, known = [], modules(root)
     for name in known:
         foreign = imports(known, name)[1]
         if foreign & {"flask", "werkzeug"} and name not in FLASK:
-            wrong.append(f"{name} imports Flask; only {', '.join(sorted(FLASK))} do")
+            violations.append(f"{name} imports Flask; only {', '.join(sorted(FLASK))} do")
         if foreign & {"redis", "hiredis"} and name not in REDIS:
-            wrong.append(f"{name} imports redis; only {', '.join(sorted(REDIS))} does")
-    return wrong
+            violations.append(f"{name} imports redis; only {', '.join(sorted(REDIS))} does")
+    return violations
 
 
 RULES = [algorithms_are_pure, imports_run_one_way, folders_import_nothing, frameworks_stay_in_their_place]
@@ -113,7 +113,7 @@ BREAKS: list[Break] = [
     (algorithms_are_pure, f"{SOURCE}/cp/registers.py", "from . import contract", "from ..nodes import link"),
     (algorithms_are_pure, f"{SOURCE}/cp/registers.py", "from ..versions import Tag", "from holdfast.settings import Settings"),
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "..nodes.link", "..server.api"),
-    (imports_run_one_way, f"{SOURCE}/cp/service.py", "..nodes.link", "..ap.positions"),  # neither face knows the other
+    (imports_run_one_way, f"{SOURCE}/cp/service.py", "..nodes.link", "..ap.positions"),  # CP and AP are independent
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "from ..nodes.link import y", "import holdfast.server"),
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "import time", "def f():\n    from .. import server"),
     (imports_run_one_way, f"{SOURCE}/versions.py", "import itertools", "from .settings import load"),
@@ -121,12 +121,12 @@ BREAKS: list[Break] = [
     (folders_import_nothing, f"{SOURCE}/server/__init__.py", "", "from .worker import run\n"),
     (frameworks_stay_in_their_place, f"{SOURCE}/cp/service.py", "import time", "from flask import g"),
     (frameworks_stay_in_their_place, f"{SOURCE}/cp/service.py", "import time", "import redis.asyncio"),
-    (frameworks_stay_in_their_place, f"{SOURCE}/backup/link.py", "", "import redis\n"),  # a namesake elsewhere
+    (frameworks_stay_in_their_place, f"{SOURCE}/backup/link.py", "", "import redis\n"),  # same file name, other package
 ]
 
 
-test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests(RULES, GOOD, BREAKS)
 
 
-def test_the_algorithms_are_there():
+def test_every_module_listed_as_pure_exists():
     assert set(modules(ROOT)) >= PURE

@@ -1,4 +1,4 @@
-"""What is installed is what is written: pinned, hashed, and the same collections with Galaxy and without."""
+"""Dependencies are pinned and hashed, and requirements.yml agrees with the collections in the `ansible` package."""
 
 import json
 import re
@@ -20,13 +20,13 @@ PYTHONS = [f"3.{minor}" for minor in range(OLDEST_PYTHON[1], NEWEST_PYTHON[1] + 
 
 def collections_match(root: Path, installed: Path = COLLECTIONS) -> list[str]:
     """requirements.yml allows the versions that the `ansible` package brings."""
-    wrong = []
+    violations = []
     for item in load(root / "requirements.yml")["collections"]:
         manifest = installed / item["name"].replace(".", "/") / "MANIFEST.json"
         version = json.loads(manifest.read_text())["collection_info"]["version"] if manifest.is_file() else "nowhere"
         if version == "nowhere" or version not in SpecifierSet(item["version"]):
-            wrong.append(f"{item['name']} is {item.get('version')} in requirements.yml and {version} in the ansible package")
-    return wrong
+            violations.append(f"{item['name']} is {item.get('version')} in requirements.yml and {version} in the ansible package")
+    return violations
 
 
 def used_collections_are_required(root: Path) -> list[str]:
@@ -43,35 +43,35 @@ def entries(text: str) -> list[str]:
 
 
 def locks_are_hashed(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for name in LOCKS:
         if not (root / name).is_file():
-            wrong.append(f"{name} is missing")
+            violations.append(f"{name} is missing")
             continue
         text = (root / name).read_text()
-        wrong += [
+        violations += [
             f"{name}: {e.split()[0]} has no version or no hash"
             for e in entries(text)
             if not re.match(r"\S+==\S+ .*--hash=sha256:[0-9a-f]{64}", e)
         ]
         if re.search(r"^\s*-{1,2}(i|f|index-url|extra-index-url|find-links)\b|https?://", text, re.M):
-            wrong.append(f"{name} names where packages come from; that is the machine's own setting")
-    return wrong
+            violations.append(f"{name} names where packages come from; that is the machine's own setting")
+    return violations
 
 
 def unlocked(root: Path, lines: list[str]) -> list[str]:
     """Requirements that requirements.txt does not satisfy with exactly one version, on each supported Python."""
     lock = [Requirement(entry.partition("--hash")[0]) for entry in entries((root / "requirements.txt").read_text())]
     wanted = [Requirement(line) for line in lines]
-    wrong = []
+    violations = []
     for python in PYTHONS:
         environment = {"python_version": python, "python_full_version": f"{python}.0"}
         needed, locked = ([each for each in group if not each.marker or each.marker.evaluate(environment)] for group in (wanted, lock))
         for name in {each.name for each in wanted}:
-            asked, found = ([str(each.specifier) for each in group if each.name == name] for group in (needed, locked))
-            if len(found) != 1 or asked not in (found, [""]):
-                wrong.append(f"{name} on Python {python}: {asked} is required, {found} is in requirements.txt")
-    return wrong
+            required, found = ([str(each.specifier) for each in group if each.name == name] for group in (needed, locked))
+            if len(found) != 1 or required not in (found, [""]):
+                violations.append(f"{name} on Python {python}: {required} is required, {found} is in requirements.txt")
+    return violations
 
 
 def project(root: Path) -> dict:
@@ -79,13 +79,13 @@ def project(root: Path) -> dict:
 
 
 def the_package_needs_the_same(root: Path) -> list[str]:
-    """What pip installs with holdfast-deploy is what the checkout is tested with."""
+    """holdfast-deploy's dependencies are pinned to the versions that the checkout is tested with."""
     needed = project(root)["dependencies"]
     return [f"{line} is not pinned" for line in needed if not Requirement(line).specifier] + unlocked(root, needed)
 
 
 def pins_are_locked(root: Path) -> list[str]:
-    """What requirements.in asks for by version is locked at that version, the rest at some version."""
+    """Everything in requirements.in is locked, at its pinned version if it has one."""
     return unlocked(root, [line.partition("#")[0] for line in entries((root / "requirements.in").read_text())])
 
 
@@ -130,4 +130,4 @@ BREAKS: list[Break] = [
 ]
 
 
-test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests(RULES, GOOD, BREAKS)

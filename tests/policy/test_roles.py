@@ -1,4 +1,4 @@
-"""Roles keep the house's shape: docs/architecture.md and CONTRIBUTING.md say why."""
+"""Conventions for roles. docs/architecture.md and CONTRIBUTING.md give the reasons."""
 
 import re
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ def defaults(role: Path) -> dict[str, Any]:
 
 
 def unconverted(node: jinja2.nodes.Node, kinds: dict[str, str]) -> Iterator[str]:
-    """Options that are used without the filter of their kind."""
+    """Yield each use of an option that lacks its type's filter (bool, int or float)."""
     for child in node.iter_child_nodes():
         kind = kinds.get(child.name) if isinstance(child, jinja2.nodes.Name) else None
         if kind and not (isinstance(node, jinja2.nodes.Filter) and node.name == kind):
@@ -35,104 +35,110 @@ def has_its_files(root: Path) -> list[str]:
 
 
 def specs_equal_defaults(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         options, given = specs(role), defaults(role)
-        wrong += [f"{role.name}: {name} has a default and no spec" for name in given.keys() - options.keys()]
+        violations += [f"{role.name}: {name} has a default and no spec" for name in given.keys() - options.keys()]
         for name, option in options.items():
             if option.get("required") and ("default" in option or name in given):
-                wrong.append(f"{role.name}: {name} is required and has a default")
+                violations.append(f"{role.name}: {name} is required and has a default")
             elif not option.get("required") and name not in given:
-                wrong.append(f"{role.name}: {name} is not required and has no default")
+                violations.append(f"{role.name}: {name} is not required and has no default")
             elif name in given and (option.get("default"), type(option.get("default"))) != (given[name], type(given[name])):
-                wrong.append(f"{role.name}: {name} is {option.get('default')!r} in the spec and {given[name]!r} in the defaults")
+                violations.append(f"{role.name}: {name} is {option.get('default')!r} in the spec and {given[name]!r} in the defaults")
             if "type" not in option or not option.get("description"):
-                wrong.append(f"{role.name}: {name} has no type or no description")
-    return wrong
+                violations.append(f"{role.name}: {name} has no type or no description")
+    return violations
 
 
 def entry_points_exist(root: Path) -> list[str]:
-    """Each entry point has its task file, and what playbooks and runbooks enter has a spec."""
-    wrong = []
+    """Every entry point has a task file, and every task file that a playbook or runbook imports has an argument spec."""
+    violations = []
     for role in roles(root):
         points = load(role / "meta/argument_specs.yml")["argument_specs"]
-        wrong += [f"{role.name}: entry point {point} has no task file" for point in points if not (role / f"tasks/{point}.yml").is_file()]
+        violations += [
+            f"{role.name}: entry point {point} has no task file" for point in points if not (role / f"tasks/{point}.yml").is_file()
+        ]
     for path in sorted([*root.glob("playbooks/*.yml"), *root.glob("runbooks/*.yml")]):
         for play in load(path):
             for task in tasks(play.get("tasks")):
                 used = task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") or {}
                 spec = root / "roles" / used.get("name", "") / "meta/argument_specs.yml"
                 if used and used.get("tasks_from", "main") not in load(spec)["argument_specs"]:
-                    wrong.append(f"{path.name}: {used['name']}/{used['tasks_from']} has no argument spec")
-    return wrong
+                    violations.append(f"{path.name}: {used['name']}/{used['tasks_from']} has no argument spec")
+    return violations
 
 
 def names_are_right(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         own = set(specs(role)) | set(defaults(role))
-        wrong += [f"{role.name}: option {name} does not start with the role's name" for name in own if not name.startswith(f"{role.name}_")]
+        violations += [
+            f"{role.name}: option {name} does not start with the role's name" for name in own if not name.startswith(f"{role.name}_")
+        ]
         inner = set(load(role / "vars/main.yml") or {}) if (role / "vars/main.yml").is_file() else set()
         for _, task in role_tasks(role):
             inner |= {task["register"]} if "register" in task else set()
             inner |= set(task.get("vars") or {}) - {"ansible_become"} | set(task.get("ansible.builtin.set_fact") or {})
-        wrong += [f"{role.name}: {name} does not start with __{role.name}_" for name in inner if not name.startswith(f"__{role.name}_")]
+        violations += [
+            f"{role.name}: {name} does not start with __{role.name}_" for name in inner if not name.startswith(f"__{role.name}_")
+        ]
         files = [path.stem for path in role.glob("tasks/*.yml")]
-        wrong += [
+        violations += [
             f"{role.name}: {name} is not snake_case" for name in [role.name, *own, *inner, *files] if not re.fullmatch(r"[a-z_0-9]+", name)
         ]
-    return wrong
+    return violations
 
 
 def units_are_named(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         for name, option in specs(role).items():
             if option["type"] in ("int", "float") and WANTS_UNIT.search(name) and not UNITS.search(name):
-                wrong.append(f"{role.name}: {name} names no unit")
+                violations.append(f"{role.name}: {name} names no unit")
             if option["type"] == "bool" and NEGATIVE.search(name):
-                wrong.append(f"{role.name}: {name} is a negative boolean")
-    return wrong
+                violations.append(f"{role.name}: {name} is a negative boolean")
+    return violations
 
 
 def switches_and_numbers_may_be_text(root: Path) -> list[str]:
-    """The command line and INI inventories give text, of which `false` counts as true and `3` is no number: each use converts."""
+    """Every use must convert the value: the command line and INI inventories give strings, and the string `false` is truthy."""
     options = {name: option["type"] for role in roles(root) for name, option in specs(role).items()}
     kinds = {name: kind for name, kind in options.items() if kind in ("bool", "int", "float")}
-    wrong = []
+    violations = []
     for name, text in templates(root):
         if any(option in text for option in kinds):
-            wrong += [f"{name}: {fault}" for fault in unconverted(jinja2.Environment(autoescape=True).parse(text), kinds)]
-    return wrong
+            violations += [f"{name}: {fault}" for fault in unconverted(jinja2.Environment(autoescape=True).parse(text), kinds)]
+    return violations
 
 
 def roles_stand_alone(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         if (role / "meta/main.yml").is_file() and (load(role / "meta/main.yml") or {}).get("dependencies"):
-            wrong.append(f"{role.name}: depends on other roles through meta")
+            violations.append(f"{role.name}: depends on other roles through meta")
         for path in sorted(role.rglob("*")):
             if path.suffix in (".yml", ".j2") and re.search(r"\bgroups\s*(\[|\.)|\bhostvars\s*(\[|\.)", path.read_text()):
-                wrong.append(f"{role.name}: {path.name} reads the inventory's groups or other hosts' variables")
-    return wrong
+                violations.append(f"{role.name}: {path.name} reads the inventory's groups or other hosts' variables")
+    return violations
 
 
 def failures_are_not_hidden(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         for path, task in role_tasks(role):
             where = f"{role.name}/{path.name}: {task.get('name')}"
             if "ignore_errors" in task or "ignore_unreachable" in task:
-                wrong.append(f"{where}: ignores errors")
+                violations.append(f"{where}: ignores errors")
             if task.get("failed_when") is False and "register" not in task:
-                wrong.append(f"{where}: cannot fail, and its result is not registered")
+                violations.append(f"{where}: cannot fail, and its result is not registered")
             if "tags" in task:
-                wrong.append(f"{where}: has tags; they belong into the playbook")
-    return wrong
+                violations.append(f"{where}: has tags; they belong into the playbook")
+    return violations
 
 
 def secrets_are_not_shown(root: Path) -> list[str]:
-    wrong = []
+    violations = []
     for role in roles(root):
         for path, task in role_tasks(role):
             module = next((task[name] for name in ("ansible.builtin.copy", "ansible.builtin.template") if name in task), None)
@@ -144,12 +150,12 @@ def secrets_are_not_shown(root: Path) -> list[str]:
                 text += " ".join(re.findall(r"\{\{.*?\}\}", source.read_text()))
             shows = SECRET.search(" ".join(re.findall(r"\{\{.*?\}\}", text)))
             if shows and not (task.get("no_log") or task.get("diff") is False):
-                wrong.append(f"{role.name}/{path.name}: {task['name']}: writes a {shows[0]} without no_log or diff: false")
-    return wrong
+                violations.append(f"{role.name}/{path.name}: {task['name']}: writes a {shows[0]} without no_log or diff: false")
+    return violations
 
 
 def packages_wait_for_other_installers(root: Path) -> list[str]:
-    """A new machine installs its updates for minutes, beside the first run; Ansible's own patience is one minute."""
+    """A new machine may hold apt's lock for minutes while it installs updates. Ansible's default timeout is one minute."""
     return [
         f"{role.name}/{path.name}: {task['name']}: lock_timeout is below {PACKAGE_LOCK_SECONDS}"
         for role in roles(root)
@@ -159,9 +165,9 @@ def packages_wait_for_other_installers(root: Path) -> list[str]:
 
 
 def the_lab_has_every_package(root: Path) -> list[str]:
-    """Its hosts know no others."""
+    """Lab hosts can install only the cached packages."""
     known = set((root / LAB_PACKAGES).read_text().split())
-    wrong = []
+    violations = []
     for role in roles(root):
         own = load(role / "vars/main.yml") if (role / "vars/main.yml").exists() else {}
         for path, task in role_tasks(role):
@@ -169,8 +175,8 @@ def the_lab_has_every_package(root: Path) -> list[str]:
             texts = [str([named] if "{{" not in str(named) else named)]
             texts += [str(own[variable]) for variable in re.findall(r"__\w+_packages", texts[0])]
             wanted = {name for listed in re.findall(r"\[([^][]*)\]", " ".join(texts)) for name in re.findall(r"'([^']+)'", listed)}
-            wrong += [f"{role.name}/{path.name}: {name} is not in {LAB_PACKAGES}" for name in sorted(wanted - known)]
-    return wrong
+            violations += [f"{role.name}/{path.name}: {name} is not in {LAB_PACKAGES}" for name in sorted(wanted - known)]
+    return violations
 
 
 RULES = [
@@ -258,7 +264,7 @@ BREAKS: list[Break] = [
 ]
 
 
-test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
+test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_there_are_roles():

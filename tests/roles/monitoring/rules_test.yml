@@ -1,9 +1,9 @@
-# What fires, when, and what stays quiet. Times are those of the test's clock, which begins at 0 = 1970, so an age of 800 s is a timestamp of -800.
+# promtool tests of the alert rules. The test clock starts at 0 (1970), so an age of 800 s is a timestamp of -800.
 # test_monitoring.py adds part_of="holdfast" to each input series and expected alert that does not begin with that label.
 # It supplies the rule files as the role writes them: two regions, backups on, and the nodes' data in /mnt/volume-1/redis.
-# `ALERTS` holds what fires, so a test names all alerts of a kind that may fire, and any other one fails it.
+# Cases query `ALERTS` and list every alert of a kind that should fire, so an unexpected one fails the test.
 tests:
-  - name: a node dies, and its breaker tries it every few seconds, with two scrapes missing in between
+  - name: a node dies, its breaker retries every few seconds, and two scrapes are missed
     interval: 5s
     input_series:
       - {series: 'circuit_breaker_state{job="service", region="east", instance="a1", node="db_g2"}', values: "0x11 2 2 2 1 2 1 _ _ 2 1 2 2 1 2 2 1"}
@@ -68,7 +68,7 @@ tests:
           - {labels: '{alertname="CertificateEnds", instance="d1"}', value: 1}
           - {labels: '{alertname="AcmeOrderFails", instance="ops1"}', value: 1}
 
-  - name: the CA ends within 13 months, and the supply with it
+  - name: the CA and the presigned certificates expire within 13 months
     interval: 1m
     input_series:
       - {series: 'holdfast_certificate_supply_end_timestamp_seconds{instance="a1"}', values: "34000000x70"}
@@ -78,7 +78,7 @@ tests:
         eval_time: 70m
         exp_samples: [{labels: '{alertname="CertificateAuthorityEnds"}', value: 1}]
 
-  - name: a node hangs, another one's exporter is gone, and a whole host
+  - name: a node hangs, another node's exporter is down, and a whole host is down
     interval: 15s
     input_series:
       - {series: 'up{job="redis", region="east", zone="a", instance="a1", node="db_g1"}', values: "0x20"}
@@ -104,7 +104,7 @@ tests:
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing", alertname=~"CircuitBreakerOpen|ConnectionFailures|HighStaleness|BreakerFlaps"}[4m])', eval_time: 4m}
 
-  - name: a node is away, every connection to it fails; the others are idle and connect to nobody
+  - name: every connection to one node fails, and the other nodes get no new connections
     interval: 5s
     input_series:
       - {series: 'db_connection_attempts_total{job="service", region="east", instance="a1", node="db_g2"}', values: "1x11 3+3x30"}
@@ -127,7 +127,7 @@ tests:
         eval_time: 7m
         exp_samples: [{labels: 'ALERTS{alertname="BreakerFlaps", alertstate="firing", region="east", node="db_g2", severity="warning"}', value: 1}]
 
-  - name: staleness; in the region that was closed it grows and means nothing
+  - name: staleness is ignored in a fenced region, where it always grows
     interval: 5s
     input_series:
       - {series: 'data_staleness_ms{job="service", region="east", zone="a", node="db_g2"}', values: "900x11 5100+5000x20"}
@@ -141,8 +141,8 @@ tests:
         eval_time: 1m45s
         exp_samples: [{labels: 'ALERTS{alertname="HighStaleness", alertstate="firing", region="east", zone="a", node="db_g2", severity="warning"}', value: 1}]
 
-  # ap: 6 % fail from the second minute on. cp: 4 %. Region west: five seconds in which all fail. Region idle: one request in 20 s, and all fail.
-  - name: errors
+  # Failing requests. ap: 6 % from the second minute. cp: 4 %. Region west: all for 5 s. Region idle: all, at one per 20 s.
+  - name: only a sustained high error rate with enough traffic fires
     interval: 5s
     input_series:
       - {series: 'app_requests_total{job="service", region="east", mode="ap", status="success"}', values: "0+100x80"}
@@ -164,7 +164,7 @@ tests:
         exp_samples: [{labels: '{region="east", mode="ap"}', value: 1}]
 
   # cp: one request in a hundred fails for 45 minutes. ap: all failed for a minute, 40 minutes ago.
-  - name: few errors, but for long
+  - name: a low error rate over a long time
     interval: 15s
     input_series:
       - {series: 'app_requests_total{job="service", region="east", mode="cp", status="success"}', values: "0+99x180"}
@@ -176,7 +176,7 @@ tests:
         eval_time: 45m
         exp_samples: [{labels: 'ALERTS{alertname="ErrorBudgetBurns", alertstate="firing", region="east", mode="cp", severity="warning"}', value: 1}]
 
-  - name: containers are replaced one after the other and their counters begin anew
+  - name: counters reset during a rolling restart
     interval: 5s
     input_series:
       - {series: 'app_requests_total{job="service", region="east", mode="cp", container="app_cp_1", status="success"}', values: "90000+50x20 _ _ 0+50x60"}
@@ -207,7 +207,7 @@ tests:
           - labels: ALERTS{alertname="SlowRequests", alertstate="firing", region="east", mode="cp", operation="read", severity="warning"}
             value: 1
 
-  # The instance goes on believing in the guards of dead nodes: node_voting stays 1.
+  # An app instance keeps the last known guard of a dead node, so node_voting stays 1.
   - name: east loses one node, ten minutes later another; west stands by and is quiet
     interval: 5s
     input_series:
@@ -232,7 +232,7 @@ tests:
         eval_time: 14m
         exp_samples: [{labels: 'ALERTS{alertname="QuorumLost", alertstate="firing", region="east", severity="critical"}', value: 1}]
 
-  # The planned way: east is fenced at 1m, west serves from 1m20s on.
+  # A switchover: east is fenced at 1m, and west serves from 1m20s.
   - name: the service moves from one region to the other
     interval: 5s
     input_series:
@@ -249,7 +249,7 @@ tests:
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing", alertname!~"Watchdog|JobMissing"}[5m50s])', eval_time: 5m50s}
 
-  - name: two regions serve; then both see that it was at one epoch, and close
+  - name: two regions are active, then both detect the same epoch and stop serving
     interval: 5s
     input_series:
       - {series: 'node_voting{job="service", region="east", instance="a1", node="db_g1"}', values: "1x23 0x60"}
@@ -266,7 +266,7 @@ tests:
           - {labels: 'ALERTS{alertname="NoRegionServes", alertstate="firing", severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="TwoRegionsAtOneEpoch", alertstate="firing", epoch="2", severity="critical"}', value: 1}
 
-  - name: what is not a number fires nothing
+  - name: NaN samples fire no alert
     interval: 15s
     input_series:
       - {series: 'node_voting{job="service", region="east", node="db_g1"}', values: "1x12"}
@@ -276,7 +276,7 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing", alertname!="Watchdog"}', eval_time: 2m45s}
 
-  - name: a region is lost with all its hosts; RegionUnseen comes first, so that it can hold the others back
+  - name: a whole region is lost; RegionUnseen fires first, so that it can inhibit the other alerts
     interval: 5s
     input_series:
       - {series: 'up{job="host", region="east", zone="a", instance="a1"}', values: "1x11 0x60"}
@@ -299,7 +299,7 @@ tests:
         eval_time: 3m
         exp_samples: [{labels: '{alertname="HostDown"}', value: 3}, {labels: '{alertname="EdgeDown"}', value: 1}]
 
-  # zone a: counted while it was watched. zone b: the process began, found it and was scraped only then. zone c: long ago.
+  # The counter rose between scrapes in zone a, before a new process's first scrape in zone b, and long ago in zone c.
   - name: two values under one version
     interval: 1m
     input_series:
@@ -311,7 +311,7 @@ tests:
         eval_time: 100m
         exp_samples: [{labels: '{zone="a"}', value: 1}, {labels: '{zone="b"}', value: 1}]
 
-  - name: a promotion is not settled; the standby falls behind; nobody follows
+  - name: a promotion does not settle, the standby lags, and then there is no standby
     interval: 1m
     input_series:
       - {series: 'region_settled{job="service", region="east", instance="a1"}', values: "0x40"}
@@ -350,7 +350,7 @@ tests:
           - {labels: '{alertname="FailoverNotArmed"}', value: 1}
           - {labels: '{alertname="LeaseExpired"}', value: 1}
 
-  - name: single looks at a node, a zone and a host
+  - name: simple threshold alerts for a node, a zone and a host
     interval: 15s
     input_series:
       - {series: 'log_bytes_waiting{job="service", region="east", zone="a", instance="a1", container="app_cp_1"}', values: "1048600x60"}
@@ -423,9 +423,9 @@ tests:
         eval_time: 0s
         exp_samples: [{labels: 'ALERTS{alertname="Watchdog", alertstate="firing", severity="none"}', value: 1}]
 
-  # a1: an append-only file that takes a third of the disk, is rewritten every two hours, and leaves 23 % at its largest.
-  # b1: 6 % of the disk go every hour. c1: the same, from 90 % on.
-  - name: disks
+  # a1: the AOF grows to a third of the disk and is rewritten every two hours; at its peak 23 % are free.
+  # b1: free space falls by 6 % of the disk per hour. c1: the same, starting from 90 % free.
+  - name: disk forecasts distinguish AOF rewrite cycles from steady growth
     interval: 5m
     input_series:
       - series: node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/srv"}
@@ -440,7 +440,7 @@ tests:
         eval_time: 7h
         exp_samples: [{labels: '{alertname="DiskFills", instance="b1"}', value: 1}]
 
-  - name: backups, drills, certificates, names, logs
+  - name: alerts for backups, drills, certificates, DNS and logs
     interval: 1m
     input_series:
       - {series: 'up{job="redis", region="east", zone="a", instance="a1", node="db_g1"}', values: "1x130"}
@@ -450,7 +450,7 @@ tests:
       - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="e", instance="e1", node="db_g5"}', values: "600x10 _x120"}
       - {series: 'holdfast_backup_verified_restore_last_success_timestamp_seconds{job="host", instance="ops1", host="e1", node="db_g5"}', values: "-700000x130"}
       - {series: 'holdfast_logs_last_line_timestamp_seconds{job="host", instance="ops1", host="e1"}', values: "0x130"}
-      # a1 goes on; b1's file vanished with its last backup at 10m; c1 never had one.
+      # a1 keeps taking backups; b1's metrics file vanishes after its last backup at 10m; c1 never had a backup.
       - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="a", instance="a1", node="db_g1"}', values: "-700+60x130"}
       - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="b", instance="b1", node="db_g2"}', values: "600x10 _x120"}
       - {series: 'holdfast_backup_verified_restore_last_success_timestamp_seconds{job="host", instance="ops1", host="a1", node="db_g1"}', values: "-600000x130"}
@@ -515,7 +515,7 @@ tests:
           - {labels: '{alertname="OtherDiskNearlyFull", severity="warning", mountpoint="/boot"}', value: 1}
           - {labels: '{alertname="OtherDiskNearlyFull", severity="warning", mountpoint="/mnt/volume"}', value: 1}
 
-  - name: the Alertmanagers part; later one of them stops, which is not a split
+  - name: the Alertmanagers are partitioned; later one of them stops, which is not a split
     interval: 1m
     input_series:
       - {series: 'up{job="prometheus", instance="ops1"}', values: "1x30"}
@@ -529,7 +529,7 @@ tests:
         exp_samples: [{labels: '{instance="ops1"}', value: 1}]
       - {expr: 'ALERTS{alertname="AlertmanagerClusterSplit"}', eval_time: 28m}
 
-  - name: Alertmanager is missed where Prometheus is ours
+  - name: a missing Alertmanager is reported only on Holdfast's own Prometheus
     interval: 1m
     input_series:
       - {series: 'up{job="prometheus", instance="ops1"}', values: "1x8"}
