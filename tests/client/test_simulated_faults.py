@@ -87,7 +87,7 @@ def test_an_update_is_applied_at_most_once(seeds):
         (increment_a_counter, "client.ConditionFailed", HoldfastError, "not applied once|false error"),
     ],
 )
-def test_control_each_mutant_violates_a_contract(monkeypatch, workload, target, mutant, violation):
+def test_negative_control(monkeypatch, workload, target, mutant, violation):
     monkeypatch.setattr(f"holdfast_client.{target}", mutant)
     with pytest.raises(AssertionError, match=violation):
         simulate(workload, 150)

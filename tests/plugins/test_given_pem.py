@@ -141,11 +141,11 @@ OTHER_FORMS = {  # function that writes the file -> (the part requested, text ex
 
 @pytest.mark.parametrize("save", OTHER_FORMS, ids=lambda save: save.__name__.replace("<lambda>", "in_pkcs7_as_text"))
 def test_the_suggested_conversion_produces_a_usable_file(bundle_files, tmp_path, save: Callable[[Given, Path], str]):
-    part, output = OTHER_FORMS[save]
+    part, expected = OTHER_FORMS[save]
     given = tmp_path / "a file.kv"
     save(bundle_files, given)
     fault = lookup(given, want="faults", beside=part)
-    assert output in fault, fault
+    assert expected in fault, fault
     command = fault[fault.index("openssl ") :]
     env = os.environ | {"PASSPHRASE": "secret"}
     passin = " -passin env:PASSPHRASE" if "secret" in str(save.__code__.co_consts) else ""  # an operator would be prompted

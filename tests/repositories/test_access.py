@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 from authority import Authority, pem
-from far import Host
+from backup_host import Host
 from plays import run_play
 from programs import write_program
 from servers import new_key

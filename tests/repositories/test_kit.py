@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from far import Host
+from backup_host import Host
 from holdfast_cli.deploy import init
 from host_variables import add_vault
 from init_arguments import ZONES, arguments

@@ -16,7 +16,7 @@ from pathlib import Path
 from types import ModuleType, SimpleNamespace
 
 import pytest
-from far import PASSWORD, ROOT, Host, load
+from backup_host import PASSWORD, ROOT, Host, load
 from programs import write_program
 from servers import free_port
 

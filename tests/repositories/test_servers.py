@@ -8,7 +8,7 @@ from subprocess import PIPE
 
 import pytest
 from authority import Authority, pem
-from far import ROOT, Host, load
+from backup_host import ROOT, Host, load
 from servers import KINDS, served
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="servers run as users of their own, and files are root's, which needs root")

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 from authority import Authority, pem
+from backup_host import PASSWORD, Host
 from delayed_link import delayed
-from far import PASSWORD, Host
 from history import THREE_DAYS, History
 from programs import succeeded
 from role_modules import load

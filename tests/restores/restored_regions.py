@@ -23,7 +23,7 @@ IMAGE = "holdfast@sha256:0"
 DOCKER = r"""#!/usr/bin/python3
 import json, os, pathlib, signal, subprocess, sys, time
 place = pathlib.Path(__file__).parent
-told = json.loads((place / "told.json").read_text())
+config = json.loads((place / "config.json").read_text())
 with (place / "calls").open("a") as out:
     out.write(" ".join(sys.argv[1:]) + "\n")
 verb, words = sys.argv[1], sys.argv[2:]
@@ -34,11 +34,11 @@ if thief and thief["at"] in " ".join(sys.argv[1:]):
     (place / str(os.getpid())).write_text(json.dumps(json.loads(lock.read_text()) | {"run": "another", "holder": "somebody"}))
     (place / str(os.getpid())).rename(lock)
 def holdfast(arguments):
-    env = told["env"] | {"PYTHONPATH": told["src"]}
+    env = config["env"] | {"PYTHONPATH": config["src"]}
     # The fence misses the nodes listed in "missed", until the next `region status`. If "mute" exists, that status fails.
     missed = (place / "missed").read_text().split() if arguments[:2] == ["region", "fence"] and (place / "missed").exists() else []
-    for nobody, name in enumerate(missed, 1):
-        env["NODES"] = env["NODES"].replace(f":{told['ports'][name]}", f":{nobody}")
+    for closed_port, name in enumerate(missed, 1):
+        env["NODES"] = env["NODES"].replace(f":{config['ports'][name]}", f":{closed_port}")
         (place / "has_missed").touch()
     if arguments[:2] == ["region", "status"] and (place / "has_missed").exists():
         if (place / "mute").exists():
@@ -48,7 +48,7 @@ def holdfast(arguments):
     # If the script "cut" exists, it runs instead of `region adopt` to simulate a partial adoption.
     cut = arguments[:2] == ["region", "adopt"] and (place / "cut").exists()
     launch = [str(place / "cut")] if cut else ["-m", "holdfast"]
-    sys.exit(subprocess.run([told["python"], *launch, *arguments], env=env, cwd="/").returncode)
+    sys.exit(subprocess.run([config["python"], *launch, *arguments], env=env, cwd="/").returncode)
 def pid_of(name):
     return place / f"{name}.pid"
 def running(name):
@@ -65,11 +65,11 @@ def stop(name):
 match verb:
     case "run" if "--detach" in words:
         name = next(w for w in words if w.startswith("--name=")).split("=")[1]
-        options = words[words.index(told["image"]) + 1 :]
+        options = words[words.index(config["image"]) + 1 :]
         own = ["--daemonize", "yes", "--pidfile", str(pid_of(name)), "--logfile", str(place / "private.log")]
         subprocess.run(["redis-server", *options, *own], check=True)
     case "run":
-        holdfast(words[words.index(told["image"]) + 1 :])
+        holdfast(words[words.index(config["image"]) + 1 :])
     case "exec" if "compare" in words and (place / "no_compare").exists():
         sys.exit("the comparison crashed")
     case "exec" if words[0].startswith(("app_cp_", "backup_")):
@@ -79,17 +79,17 @@ match verb:
             sys.exit("the container is not running")
         if "-s" in words:
             sys.exit(subprocess.run(["redis-cli", *words[2:]]).returncode)
-        to = ["-h", "127.0.0.1", "-p", str(told["ports"][words[0]]), "--user", "tester", "--no-auth-warning"]
-        sys.exit(subprocess.run(["redis-cli", *to, *words[2:]], env=os.environ | {"REDISCLI_AUTH": told["password"]}).returncode)
+        to = ["-h", "127.0.0.1", "-p", str(config["ports"][words[0]]), "--user", "tester", "--no-auth-warning"]
+        sys.exit(subprocess.run(["redis-cli", *to, *words[2:]], env=os.environ | {"REDISCLI_AUTH": config["password"]}).returncode)
     case "inspect" if "HostConfig.Memory" in words[1]:
-        print(told["image"], 0)
+        print(config["image"], 0)
     case "inspect" if "State.Status" in words[1]:
-        looks = words[-1].startswith("backup_")
-        print("running" if looks or running(words[-1]) else "exited")
+        is_backup = words[-1].startswith("backup_")
+        print("running" if is_backup or running(words[-1]) else "exited")
     case "inspect":
         print("/app_cp_1 then")
     case "ps" if "--filter=status=running" in words:
-        print("app_cp_2", *(f"backup_{name}" for name in told["ports"]))  # the first instance is down
+        print("app_cp_2", *(f"backup_{name}" for name in config["ports"]))  # the first instance is down
     case "ps" | "logs":
         pass
     case "stop" if (place / "busy").exists() and words[-1] == (place / "busy").read_text():
@@ -123,7 +123,7 @@ class RestoredRegion:
             (self.place / f"{name}.conf").write_text("\n".join(lines) + "\n")
         config = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
         config |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
-        (self.place / "told.json").write_text(json.dumps(config))
+        (self.place / "config.json").write_text(json.dumps(config))
         write_program(self.place / "docker", DOCKER)
         for name, node in self.region.nodes.items():
             self.docker("start", name)

@@ -19,23 +19,23 @@ from programs import succeeded, write_program
 
 sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
 
+from backup_host import PASSWORD as REPOSITORY_PASSWORD  # noqa: E402
+from backup_host import Host  # noqa: E402
 from backups import Backups, moment, next_second  # noqa: E402
 from cluster import COMMAND_TIMEOUT_SEC, PASSWORD, TOKENS, App, Cluster, Node, loaded, wait_for  # noqa: E402
-from far import PASSWORD as RIGHT  # noqa: E402
-from far import Host  # noqa: E402
 from servers import KINDS, S3, Sshd, served  # noqa: E402
 
 DOCKER = r"""#!/usr/bin/python3
 import json, os, pathlib, signal, subprocess, sys, time
 place = pathlib.Path(__file__).parent
-told = json.loads((place / "told.json").read_text())
+config = json.loads((place / "config.json").read_text())
 with (place / "calls").open("a") as out:
     out.write(" ".join(sys.argv[1:]) + "\n")
-name, words = told["node"], sys.argv[2:]
+name, words = config["node"], sys.argv[2:]
 pid_file = place / "pid"
 def holdfast(arguments):
-    env = told["env"] | {"PYTHONPATH": told["src"]}
-    done = subprocess.run([told["python"], "-m", "holdfast", *arguments], env=env, cwd="/", stdout=subprocess.PIPE, text=True)
+    env = config["env"] | {"PYTHONPATH": config["src"]}
+    done = subprocess.run([config["python"], "-m", "holdfast", *arguments], env=env, cwd="/", stdout=subprocess.PIPE, text=True)
     # If the file "huge" exists, the plan needs more space than any disk has.
     huge = arguments[:2] == ["backup", "plan"] and (place / "huge").exists()
     print(done.stdout.replace('"bytes": ', '"bytes": 1' + "0" * 18) if huge else done.stdout, end="")
@@ -49,17 +49,17 @@ def running():
 match sys.argv[1]:
     case "run":
         # If the file "ends" exists, kill the pid in it while the data directory is being built.
-        if (place / "ends").exists() and words[words.index(told["image"]) + 1 :][:2] == ["backup", "restore"]:
+        if (place / "ends").exists() and words[words.index(config["image"]) + 1 :][:2] == ["backup", "restore"]:
             os.kill(int((place / "ends").read_text()), signal.SIGKILL)
-        holdfast(words[words.index(told["image"]) + 1 :])
+        holdfast(words[words.index(config["image"]) + 1 :])
     case "exec" if words[0] in ("app_cp_2", "backup_db_g1"):
         holdfast(words[2:])
     case "exec":
         if not running():
             sys.exit("the container is not running")
-        to = [] if "-h" in words else ["-h", "127.0.0.1", "-p", str(told["port"])]
+        to = [] if "-h" in words else ["-h", "127.0.0.1", "-p", str(config["port"])]
         command = ["redis-cli", "--user", "tester", "--no-auth-warning", *to, *words[2:]]
-        sys.exit(subprocess.run(command, env=os.environ | {"REDISCLI_AUTH": told["password"]}).returncode)
+        sys.exit(subprocess.run(command, env=os.environ | {"REDISCLI_AUTH": config["password"]}).returncode)
     case "inspect" if words[-1] in ("db_g1", "db_g2", "db_g9") and "State.Status" in words[1]:
         if words[-1] == "db_g9":
             sys.exit("no such container")
@@ -84,8 +84,8 @@ match sys.argv[1]:
             while running():
                 time.sleep(0.02)
     case "start":
-        data = pathlib.Path(told["data"]) / name
-        script = pathlib.Path(told["guard"]).read_text().replace("/data", str(data)).replace("sleep 2", "true")
+        data = pathlib.Path(config["data"]) / name
+        script = pathlib.Path(config["guard"]).read_text().replace("/data", str(data)).replace("sleep 2", "true")
         script = script.replace("/etc/redis/redis.conf", str(place / "redis.conf"))
         with (place / "log").open("a") as log:
             done = subprocess.run(["sh", "-c", script], env=os.environ | {"REDIS_NODE_ID": name}, stdout=log, stderr=log)
@@ -116,7 +116,7 @@ class Restores:
         config = {"node": "db_g1", "image": "holdfast@sha256:0", "data": str(self.data), "port": self.node.port, "password": PASSWORD}
         config |= {"env": cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC), "src": str(ROOT / "app/src"), "python": loaded()}
         config |= {"guard": str(ROOT / "roles/redis_node/files/image/redis-node")}
-        (self.place / "told.json").write_text(json.dumps(config))
+        (self.place / "config.json").write_text(json.dumps(config))
         lines = (self.node.directory / "redis.conf").read_text().splitlines()
         lines = [line for line in lines if not line.startswith(("dir ", "daemonize"))]
         lines += [f"dir {self.own}", "daemonize yes", f"pidfile {self.place}/pid", f"logfile {self.place}/log"]
@@ -235,7 +235,7 @@ class RemoteRepository(Repository):
         assert code == 0, output
 
     def restic(self, password: str = "right") -> list[str]:
-        (self.host.access / "password").write_text(RIGHT if password == "right" else password)
+        (self.host.access / "password").write_text(REPOSITORY_PASSWORD if password == "right" else password)
         return [str(self.host.programs / "holdfast-restic"), str(self.host.access), "--quiet", "--no-lock"]
 
 
@@ -267,9 +267,9 @@ def running(place: Path) -> Iterator[Restores]:
 def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
     """Add a peer region whose nodes are fenced at `epoch`, for the duration of the block."""
     nodes = [Node(name, place / name) for name in ("db_g1", "db_g2", "db_g3")]
-    config = json.loads((docker / "told.json").read_text())
+    config = json.loads((docker / "config.json").read_text())
     peers = ",".join(f"{node.name}=127.0.0.1:{node.port}" for node in nodes)
-    (docker / "told.json").write_text(json.dumps(config | {"env": config["env"] | {"PEER_NODES": peers}}))
+    (docker / "config.json").write_text(json.dumps(config | {"env": config["env"] | {"PEER_NODES": peers}}))
     try:
         for node in nodes:
             node.start()
@@ -279,7 +279,7 @@ def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
     finally:
         for node in nodes:
             node.kill()
-        (docker / "told.json").write_text(json.dumps(config))
+        (docker / "config.json").write_text(json.dumps(config))
 
 
 __all__ = [

@@ -38,8 +38,8 @@ def run(caller):
     for number, file in enumerate(files):
         os.dup2(file, number)
         os.close(file)
-    with caller.makefile("rb") as told:
-        directory, count, *given = told.read().split(b"\\0")
+    with caller.makefile("rb") as request:
+        directory, count, *given = request.read().split(b"\\0")
     arguments, variables = [os.fsdecode(each) for each in given[:int(count)]], given[int(count):]
     child = os.fork()
     if child:

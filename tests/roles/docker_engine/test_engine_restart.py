@@ -17,9 +17,9 @@ PLAY = f"""
 #: Runs long enough that parallel calls would overlap.
 PROGRAM = """#!/bin/sh
 [ "$1" != 0 ] || exit 0 # Ansible appends sleep 0 to its commands
-echo "begin" >> {place}/told
+echo "begin" >> {place}/events
 /bin/sleep 0.5
-echo "end" >> {place}/told
+echo "end" >> {place}/events
 """
 
 
@@ -30,5 +30,5 @@ def test_docker_restarts_on_one_host_at_a_time(tmp_path):
     (tmp_path / "play.yml").write_text(PLAY)
     (tmp_path / "hosts.yml").write_text("all: {hosts: {a: , b: , c: }, vars: {ansible_connection: local}}\n")
     succeeded(playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml", PATH=f"{tmp_path}:{os.environ['PATH']}"))
-    events = (tmp_path / "told").read_text().split()
+    events = (tmp_path / "events").read_text().split()
     assert events == ["begin", "end"] * 6, "two steps per host: the restart, and the wait for the service to reconnect"

@@ -13,15 +13,15 @@ from programs import write_program
 DOCKER = """#!/usr/bin/python3
 import json, pathlib, sys
 place = pathlib.Path(__file__).parent
-told = json.loads((place / "told.json").read_text())
+config = json.loads((place / "config.json").read_text())
 kind, verb, *names = sys.argv[1:]
 keys = {"container": "Id", "volume": "Name", "image": "Id"}
 if kind == "ps":
-    print("\\n".join(one["Id"] for one in told["container"]))
+    print("\\n".join(one["Id"] for one in config["container"]))
 elif verb == "ls":
-    print("\\n".join(one[keys[kind]] for one in told[kind]))
+    print("\\n".join(one[keys[kind]] for one in config[kind]))
 elif verb == "inspect":
-    print(json.dumps([one for one in told[kind] if any(name in [one[keys[kind]], *one.get("RepoDigests", [])] for name in names)]))
+    print(json.dumps([one for one in config[kind] if any(name in [one[keys[kind]], *one.get("RepoDigests", [])] for name in names)]))
 else:
     with (place / "removed").open("a") as out:
         out.write(f"{kind} {names[0]}\\n")
@@ -59,7 +59,7 @@ class Host:
         write_program(place / "docker", DOCKER)
 
     def play(self, *remove: str, check: bool = False) -> tuple[int, str]:
-        (self.place / "told.json").write_text(json.dumps(self.docker))
+        (self.place / "config.json").write_text(json.dumps(self.docker))
         (self.place / "hosts.yml").write_text("all: {hosts: {here: {ansible_connection: local}, there: {ansible_connection: local}}}\n")
         tasks = "[{ansible.builtin.import_role: {name: leftovers}}]"
         (self.place / "play.yml").write_text(f"[{{hosts: here, gather_facts: false, any_errors_fatal: true, tasks: {tasks}}}]\n")

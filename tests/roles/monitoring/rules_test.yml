@@ -529,7 +529,7 @@ tests:
         exp_samples: [{labels: '{instance="ops1"}', value: 1}]
       - {expr: 'ALERTS{alertname="AlertmanagerClusterSplit"}', eval_time: 28m}
 
-  - name: a missing Alertmanager is reported only on Holdfast's own Prometheus
+  - name: a missing Alertmanager is reported on Holdfast's own Prometheus
     interval: 1m
     input_series:
       - {series: 'up{job="prometheus", instance="ops1"}', values: "1x8"}

@@ -22,8 +22,8 @@ UNREACHABLE = {
 def play(place: Path, entry: str, code: int, report: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
     """Return (exit code, Ansible's output, the arguments passed to `docker`)."""
     listing = '#!/bin/sh\n[ "$1" != ps ] || exec echo app_cp_1'
-    write_program(place / "docker", f'{listing}\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
-    (place / "told").write_text(json.dumps(report))
+    write_program(place / "docker", f'{listing}\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/report\nexit {code}\n')
+    (place / "report").write_text(json.dumps(report))
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
     known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}
     path = f"{place}:{os.environ['PATH']}"

@@ -169,16 +169,16 @@ def guard(**more):
 def test_without_guard_records_the_majority_of_hosts_decides_the_node_list():
     three, five = report(*THREE), report(*FIVE)
     assert edits(five, five, three, five, five, names=FIVE) == [], "a host missed the run in which the region grew"
-    [output] = edits(five, five, three)
-    assert "leaves out db_g4, db_g5" in output
+    [refusal] = edits(five, five, three)
+    assert "leaves out db_g4, db_g5" in refusal
     assert edits(report(), report(), report()) == []
 
 
 def test_an_edit_suggests_change_zones_and_playbooks_are_refused_during_one():
-    [output] = edits(report(*THREE), names=FIVE)
-    assert "runbooks/change_zones.yml" in output
-    [output] = edits(report(*FIVE), report(*FIVE, changing=True), names=FIVE)
-    assert "zone change is in progress" in output
+    [refusal] = edits(report(*THREE), names=FIVE)
+    assert "runbooks/change_zones.yml" in refusal
+    [refusal] = edits(report(*FIVE), report(*FIVE, changing=True), names=FIVE)
+    assert "zone change is in progress" in refusal
 
 
 def test_the_highest_membership_epoch_wins():
@@ -188,10 +188,10 @@ def test_the_highest_membership_epoch_wins():
 
 
 def test_moving_a_host_or_a_node_is_refused():
-    [output] = edits(report(*THREE, region="west"))
-    assert "a was deployed in region west" in output and "the inventory has it in east" in output
-    [output] = edits(report(*THREE, guards={"db_g2": guard()}))
-    assert "db_g2 runs on a, but the inventory has it on b" in output and "docker stop db_g2" in output
+    [refusal] = edits(report(*THREE, region="west"))
+    assert "a was deployed in region west" in refusal and "the inventory has it in east" in refusal
+    [refusal] = edits(report(*THREE, guards={"db_g2": guard()}))
+    assert "db_g2 runs on a, but the inventory has it on b" in refusal and "docker stop db_g2" in refusal
 
 
 def test_the_other_region_can_be_removed_only_while_this_one_is_active():
@@ -204,6 +204,6 @@ def test_the_other_region_can_be_removed_only_while_this_one_is_active():
         report(*THREE),
         *(report(*THREE, guards={"db_g1": guard(**more)}) for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})),
     ):
-        [output] = edits(one, others=[])
-        assert "only the region east" in output
+        [refusal] = edits(one, others=[])
+        assert "only the region east" in refusal
         assert edits(one) == []
