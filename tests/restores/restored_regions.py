@@ -1,7 +1,6 @@
-"""The runbooks restore_region and restore_key at work on three real nodes, each of which is a host of its own to Ansible.
+"""A harness for restore_region and restore_key: three real Redis nodes, each a separate Ansible host.
 
-The containers are played by a script, as in restores.py: it runs holdfast from this checkout and Redis as the nodes' images do. There is no
-standby region, and clients reach the service without an edge.
+As in restores.py, a fake `docker` runs holdfast from this checkout and starts Redis locally. There is no standby region and no edge.
 """
 
 import json
@@ -24,36 +23,36 @@ IMAGE = "holdfast@sha256:0"
 DOCKER = r"""#!/usr/bin/python3
 import json, os, pathlib, signal, subprocess, sys, time
 place = pathlib.Path(__file__).parent
-told = json.loads((place / "told.json").read_text())
+config = json.loads((place / "config.json").read_text())
 with (place / "calls").open("a") as out:
     out.write(" ".join(sys.argv[1:]) + "\n")
 verb, words = sys.argv[1], sys.argv[2:]
-# With the file there, somebody takes the lock over while this is done.
+# If the file "thief" exists, another run takes over the lock during the command that it names.
 thief = json.loads((place / "thief").read_text()) if (place / "thief").exists() else {}
 if thief and thief["at"] in " ".join(sys.argv[1:]):
     lock = pathlib.Path(thief["lock"])
     (place / str(os.getpid())).write_text(json.dumps(json.loads(lock.read_text()) | {"run": "another", "holder": "somebody"}))
     (place / str(os.getpid())).rename(lock)
 def holdfast(arguments):
-    env = told["env"] | {"PYTHONPATH": told["src"]}
-    # Nodes that a fence does not reach, until somebody asks after it; with "mute" there, nobody is answered then.
+    env = config["env"] | {"PYTHONPATH": config["src"]}
+    # The fence misses the nodes listed in "missed", until the next `region status`. If "mute" exists, that status fails.
     missed = (place / "missed").read_text().split() if arguments[:2] == ["region", "fence"] and (place / "missed").exists() else []
-    for nobody, name in enumerate(missed, 1):
-        env["NODES"] = env["NODES"].replace(f":{told['ports'][name]}", f":{nobody}")
+    for closed_port, name in enumerate(missed, 1):
+        env["NODES"] = env["NODES"].replace(f":{config['ports'][name]}", f":{closed_port}")
         (place / "has_missed").touch()
     if arguments[:2] == ["region", "status"] and (place / "has_missed").exists():
         if (place / "mute").exists():
             sys.exit("nobody answers")
         (place / "missed").unlink(missing_ok=True)
         (place / "has_missed").unlink(missing_ok=True)
-    # An adoption that is cut off: a program that ends as the command does.
+    # If the script "cut" exists, it runs instead of `region adopt` to simulate a partial adoption.
     cut = arguments[:2] == ["region", "adopt"] and (place / "cut").exists()
     launch = [str(place / "cut")] if cut else ["-m", "holdfast"]
-    sys.exit(subprocess.run([told["python"], *launch, *arguments], env=env, cwd="/").returncode)
+    sys.exit(subprocess.run([config["python"], *launch, *arguments], env=env, cwd="/").returncode)
 def pid_of(name):
     return place / f"{name}.pid"
 def running(name):
-    # A node that was killed leaves its file behind, and its number may be another program's by now.
+    # A killed node leaves its pid file behind, and the pid may have been reused.
     try:
         return b"redis-server" in pathlib.Path("/proc", pid_of(name).read_text().strip(), "cmdline").read_bytes()
     except OSError:
@@ -66,11 +65,11 @@ def stop(name):
 match verb:
     case "run" if "--detach" in words:
         name = next(w for w in words if w.startswith("--name=")).split("=")[1]
-        options = words[words.index(told["image"]) + 1 :]
+        options = words[words.index(config["image"]) + 1 :]
         own = ["--daemonize", "yes", "--pidfile", str(pid_of(name)), "--logfile", str(place / "private.log")]
         subprocess.run(["redis-server", *options, *own], check=True)
     case "run":
-        holdfast(words[words.index(told["image"]) + 1 :])
+        holdfast(words[words.index(config["image"]) + 1 :])
     case "exec" if "compare" in words and (place / "no_compare").exists():
         sys.exit("the comparison crashed")
     case "exec" if words[0].startswith(("app_cp_", "backup_")):
@@ -80,17 +79,17 @@ match verb:
             sys.exit("the container is not running")
         if "-s" in words:
             sys.exit(subprocess.run(["redis-cli", *words[2:]]).returncode)
-        to = ["-h", "127.0.0.1", "-p", str(told["ports"][words[0]]), "--user", "tester", "--no-auth-warning"]
-        sys.exit(subprocess.run(["redis-cli", *to, *words[2:]], env=os.environ | {"REDISCLI_AUTH": told["password"]}).returncode)
+        to = ["-h", "127.0.0.1", "-p", str(config["ports"][words[0]]), "--user", "tester", "--no-auth-warning"]
+        sys.exit(subprocess.run(["redis-cli", *to, *words[2:]], env=os.environ | {"REDISCLI_AUTH": config["password"]}).returncode)
     case "inspect" if "HostConfig.Memory" in words[1]:
-        print(told["image"], 0)
+        print(config["image"], 0)
     case "inspect" if "State.Status" in words[1]:
-        looks = words[-1].startswith("backup_")
-        print("running" if looks or running(words[-1]) else "exited")
+        is_backup = words[-1].startswith("backup_")
+        print("running" if is_backup or running(words[-1]) else "exited")
     case "inspect":
         print("/app_cp_1 then")
     case "ps" if "--filter=status=running" in words:
-        print("app_cp_2", *(f"backup_{name}" for name in told["ports"]))  # the first instance is down
+        print("app_cp_2", *(f"backup_{name}" for name in config["ports"]))  # the first instance is down
     case "ps" | "logs":
         pass
     case "stop" if (place / "busy").exists() and words[-1] == (place / "busy").read_text():
@@ -122,9 +121,9 @@ class RestoredRegion:
             lines = [ln for ln in (node.directory / "redis.conf").read_text().splitlines() if not ln.startswith(("dir ", "daemonize"))]
             lines += [f"dir {self.data / name}", "daemonize yes", f"pidfile {self.place}/{name}.pid", f"logfile {self.place}/{name}.log"]
             (self.place / f"{name}.conf").write_text("\n".join(lines) + "\n")
-        told = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
-        told |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
-        (self.place / "told.json").write_text(json.dumps(told))
+        config = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
+        config |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
+        (self.place / "config.json").write_text(json.dumps(config))
         write_program(self.place / "docker", DOCKER)
         for name, node in self.region.nodes.items():
             self.docker("start", name)
@@ -179,9 +178,9 @@ class RestoredRegion:
         return {"all": {"vars": variables, "children": {"zones": {"hosts": hosts}}}}
 
     def play(self, runbook: str, *more: str, **variables: Any) -> tuple[int, str]:
-        """(exit code, what it wrote, with single blanks)."""
+        """Run a runbook. Returns (exit code, output with whitespace collapsed)."""
         given = {"reason": "a test of the runbook", "__restore_region_records": f"{self.root}/restored", **variables}
-        given["__drill_client_arguments"] = [f"--token-file={self.root}/token"]  # no TLS here, and no names
+        given["__drill_client_arguments"] = [f"--token-file={self.root}/token"]  # no TLS or DNS here
         arguments = [f"runbooks/{runbook}.yml", "-i", self.root / "hosts.yml", "-e", json.dumps(given), *more]
         done = playbook(*arguments, PATH=f"{self.place}:{os.environ['PATH']}")
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
@@ -191,12 +190,12 @@ class RestoredRegion:
         return sorted(path.parent.name for path in (self.root / "evidence").glob("*/record.json"))
 
     def record(self) -> dict[str, Any]:
-        """Of the newest run."""
-        held: dict[str, Any] = json.loads((self.root / "evidence" / self.runs()[-1] / "record.json").read_text())
-        return held
+        """The record of the latest run."""
+        record: dict[str, Any] = json.loads((self.root / "evidence" / self.runs()[-1] / "record.json").read_text())
+        return record
 
-    def made(self) -> list[str]:
-        """Data directories beside the nodes'."""
+    def staged(self) -> list[str]:
+        """The restored data directories that are staged but not yet swapped in."""
         return sorted(path.name for path in (self.data / ".restore").glob("db_*"))
 
     def kept(self) -> list[str]:

@@ -1,4 +1,4 @@
-"""What a change of region must refuse before its point of no return: the shipped runbooks, on the stage of runbook_stage.py."""
+"""The checks that a failover or failback makes before its point of no return. Real runbooks, with the stubs of runbook_stage.py."""
 
 import os
 import re
@@ -11,7 +11,7 @@ import pytest
 from holdfast.evidence import drill
 from programs import write_program
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import GIVEN, ROOT, Stage, entries, phase_of, plays
+from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays
 
 __all__ = ["regions", "ssh"]  # fixtures
 
@@ -20,8 +20,8 @@ HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchove
 CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "region/come_back"}
 
 
-def real(stage, role, *task_files):
-    """These task files of the role are the shipped ones, with its variables and filters."""
+def use_real_tasks(stage, role, *task_files):
+    """Replace these stubs with the role's real task files, variables and plugins."""
     place, source = stage.place / "roles" / role, ROOT / "roles" / role
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
@@ -38,14 +38,14 @@ def called(run):
 
 @pytest.fixture
 def failover(tmp_path, regions, ssh):
-    """Runs dr_failover.yml to east, whose real replicas are planned for, detached and promoted."""
+    """A function that runs dr_failover.yml to east, with real planning, detaching and promotion of its replicas."""
     east, docker = regions.east, tmp_path / "bin/docker"
     docker.parent.mkdir()
     settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
     settings.append('[ "$1" != ps ] || exec echo app_cp_2')
     write_program(docker, "\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
     stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
-    real(stage, "region", "plan", "observe", "promote")
+    use_real_tasks(stage, "region", "plan", "observe", "promote")
     detach = [
         {
             "ansible.builtin.command": f"redis-cli -e -p {node.port} --user tester --pass {PASSWORD} replicaof no one",
@@ -56,7 +56,7 @@ def failover(tmp_path, regions, ssh):
     ]
     stage._role("redis_node", "promote", *detach)
     for node in east.nodes.values():
-        node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node has it
+        node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node configures it
     return lambda *options, **more: stage.run("dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more)
 
 
@@ -70,11 +70,11 @@ def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_fail
     west.stop()
 
     refused = failover(accept_data_loss="3d")
-    assert refused.code == 2 and not called(refused) & SWITCHING, refused.said
+    assert refused.code == 2 and not called(refused) & SWITCHING, refused.output
     assert refused.records[0]["failed_phase"] == "phase 2 Preflight"
-    [option] = set(re.findall(r"-e (\w+=\S+)", refused.said))
+    [option] = set(re.findall(r"-e (\w+=\S+)", refused.output))
     done = failover("-e", option, reason=reason)
-    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.said
+    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.output
     assert [east.nodes[name].client().role()[0] for name in NAMES] == [b"master", b"slave", b"master"]
     assert east.guard("db_g1")["reason"] == reason
     app = east.run("serve", "cp")
@@ -82,15 +82,15 @@ def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_fail
 
 
 @pytest.mark.long
-def test_a_mistyped_node_is_refused_before_the_names_move(failover):
+def test_a_mistyped_node_is_refused_before_the_dns_switch(failover):
     refused = failover("-e", "without=db-g2")
-    assert refused.code == 2 and "db-g2" in refused.said and not called(refused) & SWITCHING, refused.said
+    assert refused.code == 2 and "db-g2" in refused.output and not called(refused) & SWITCHING, refused.output
 
 
 @pytest.fixture(scope="module")
 def stage(tmp_path_factory):
     made = Stage(tmp_path_factory.mktemp("stage"))
-    real(made, "drill", "credentials", "route")
+    use_real_tasks(made, "drill", "credentials", "route")
     return made
 
 
@@ -103,7 +103,7 @@ def credentials(tmp_path):
 
 
 @pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
-def test_the_names_are_checked_in_preflight(runbook):
+def test_dns_is_checked_in_preflight(runbook):
     """test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
     assert "dns_failover/check_point" in [entry for play in plays(runbook) if phase_of(play) == "2 Preflight" for entry in entries(play)]
 
@@ -112,14 +112,14 @@ def test_the_names_are_checked_in_preflight(runbook):
 def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage, credentials, runbook, switch):
     os.remove(credentials["drill_authorization_file"])
     done = stage.run(runbook, **credentials)
-    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.said
-    assert done.said.index(credentials["drill_authorization_file"]) < done.said.index("3 Confirm"), "the warning comes first"
+    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.output
+    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), "the warning comes first"
     [record] = done.records
-    assert record["facts"]["outcome"] == "switched, not verified" in done.said.partition("Verdict:")[2], done.said
+    assert record["facts"]["outcome"] == "switched, not verified" in done.output.partition("Verdict:")[2], done.output
     assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
 
 
-@pytest.mark.parametrize("runbook", sorted(GIVEN))
+@pytest.mark.parametrize("runbook", sorted(RUNBOOK_ARGUMENTS))
 def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight(runbook):
     used = [(phase_of(play), entry) for play in plays(runbook) for entry in entries(play)]
     assert (("2 Preflight", "drill/credentials") in used) == any(entry in CLIENT for _, entry in used)
@@ -129,18 +129,18 @@ def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight
     ("runbook", "lost"),
     [pytest.param("restore_node", "drill_authorization_file", marks=pytest.mark.long), ("dr_failback", "drill_ca_file")],
 )
-def test_other_runbooks_refuse_an_empty_file_before_any_change(stage, credentials, runbook, lost):
+def test_other_runbooks_refuse_an_empty_credential_file_before_any_change(stage, credentials, runbook, lost):
     os.truncate(credentials[lost], 0)
     refused = stage.run(runbook, **credentials)
-    assert refused.code == 2 and credentials[lost] in refused.said, refused.said
-    assert all(entry.startswith("lock/") for entry in called(refused) - HOST_CHECKS), refused.said
+    assert refused.code == 2 and credentials[lost] in refused.output, refused.output
+    assert all(entry.startswith("lock/") for entry in called(refused) - HOST_CHECKS), refused.output
 
 
 @pytest.mark.long
 def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, credentials):
     os.remove(credentials["drill_authorization_file"])
     done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"__rotation_kinds": ["redis"]}])
-    assert (done.code, refused.code) == (0, 2), done.said + refused.said
+    assert (done.code, refused.code) == (0, 2), done.output + refused.output
 
 
 @pytest.fixture
@@ -152,33 +152,33 @@ def no_route():
 
 def test_without_a_route_a_rollout_is_refused(stage, credentials, no_route):
     refused = stage.run("deploy", **credentials, **no_route)
-    assert refused.code == 2 and "127.0.0.2" in refused.said and "versions/look" not in called(refused), refused.said
+    assert refused.code == 2 and "127.0.0.2" in refused.output and "versions/look" not in called(refused), refused.output
 
 
 @pytest.mark.long
 def test_one_edge_that_refuses_the_connection_proves_the_route(stage, credentials, no_route):
     done = stage.run("deploy", **credentials, **no_route | {"drill_edge_addresses": ["127.0.0.2", "127.0.0.3"]})
-    assert done.code == 0, done.said
+    assert done.code == 0, done.output
 
 
 @pytest.mark.long
 def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_path, credentials, no_route):
     stage = Stage(tmp_path / "stage")
-    real(stage, "drill", "credentials", "route", "client")
+    use_real_tasks(stage, "drill", "credentials", "route", "client")
     done = stage.run("dr_failback", **credentials, **no_route)
-    assert done.code == 0 and done.said.index("127.0.0.2") < done.said.index("3 Confirm"), done.said
+    assert done.code == 0 and done.output.index("127.0.0.2") < done.output.index("3 Confirm"), done.output
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
 
 
 def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
     stage = Stage(tmp_path)
-    real(stage, "drill", "setup", "finish")
+    use_real_tasks(stage, "drill", "setup", "finish")
     steps = ["drill/preflight", "monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
     for step in steps:
         stage._role(*step.split("/"))
     isolated_at = "2026-03-01T10:00:00.123Z"
     stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"__firewall_isolated_at": isolated_at}})
     done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
-    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.said
-    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.said
+    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.output
+    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.output
     assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}
