@@ -37,6 +37,7 @@ class Sites:
         (place / "edge.pem").write_text("".join(part.read_text() for part in leaf))
         (place / "token").write_text(TOKENS["boss"])
         write_program(place / "power", POWER)
+        write_program(place / "docker", '#!/bin/sh\ncase $1 in ps) echo app_cp_1 ;; exec) shift 2; exec "$@" ;; esac\n')
         settings = [f"{name}={value}" for name, value in cluster.env("cp").items()]
         write_program(place / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
         for n in NUMBERS:
