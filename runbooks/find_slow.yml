@@ -11,7 +11,7 @@
 #   back=<part>     start it again; playbooks/zones.yml also starts everything in the inventory
 #   confirm=<part>  skip the prompt
 #
-# A part stays out across reboots. A stopped zone's edge stays up and forwards to other zones; DNS drops it within seconds. Measuring writes
+# A part stays out across reboots. A stopped zone's edge stays up and forwards to other zones; gdnsd drops it within seconds. Measuring writes
 # a few keys as a client and five blocks next to each node's data, to time the disk. While another runbook holds the lock, use `sudo
 # holdfast slow` for one host's view.
 - name: "1 Open: check arguments"

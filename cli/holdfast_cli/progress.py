@@ -20,11 +20,11 @@ CLEANUP_SECONDS = 120
 
 
 class Problem(Exception):
-    """An error that the user can fix. `cause` says what failed and `cure` how to fix it, in one line each."""
+    """An error that the user can fix. `cause` says what failed and `fix` how to fix it, in one line each."""
 
-    def __init__(self, cause: str, cure: str, detail: str = "", code: int = 1) -> None:
+    def __init__(self, cause: str, fix: str, detail: str = "", code: int = 1) -> None:
         super().__init__(cause)
-        self.cause, self.cure, self.detail, self.code = cause, cure, detail, code
+        self.cause, self.fix, self.detail, self.code = cause, fix, detail, code
 
     @classmethod
     def of(cls, what: str, done: "subprocess.CompletedProcess[str]", fix: str = failures.UNKNOWN) -> "Problem":
@@ -36,7 +36,7 @@ class Problem(Exception):
     def show(self) -> None:
         for line in self.detail.splitlines():
             print(f"    {line}")
-        print(f"Cause: {self.cause}\nFix:   {self.cure}")
+        print(f"Cause: {self.cause}\nFix:   {self.fix}")
 
 
 @contextlib.contextmanager
@@ -104,7 +104,7 @@ class Report:
             raise
         step.finish(step.note)
 
-    def command(self, argv: list[str], *, cure: str = failures.UNKNOWN, cause: str = "", **options: object) -> str:
+    def command(self, argv: list[str], *, fix: str = failures.UNKNOWN, cause: str = "", **options: object) -> str:
         """Run a command with its output in the log; returns its standard output, raises Problem when it fails."""
         self.log.write(f"$ {' '.join(argv)}\n")
         self.log.flush()
@@ -113,7 +113,7 @@ class Report:
         self.log.write(done.stdout + done.stderr)
         self.log.flush()
         if done.returncode != 0:
-            raise Problem.of(cause or f"`{' '.join(argv[:4])}` failed", done, cure)
+            raise Problem.of(cause or f"`{' '.join(argv[:4])}` failed", done, fix)
         return str(done.stdout)
 
     def stream(self, argv: list[str], on_line: Callable[[str], None], **options: object) -> int:

@@ -40,7 +40,7 @@ class Client:
 
     ca_file: Path
     token_files: dict[str, Path]
-    cure: str = ""
+    fix: str = ""
 
 
 def states(edges: Sequence[Edge], client: Client) -> list[str]:
@@ -91,7 +91,7 @@ def retry_until(deadline: float, edge: Edge, mode: str, method: str, path: str, 
         if time.monotonic() > deadline:
             raise Problem(
                 f"{method} {edge.url(mode)}{path} through zone {edge.zone} failed: {last_result}",
-                options["client"].cure,
+                options["client"].fix,
             )
         time.sleep(0.1)
 

@@ -243,10 +243,10 @@ class CallbackModule(CallbackBase):
 
     def _publish_drill(self) -> None:
         assert self.record_file
-        drill_evidence.make_pages(self.record_file.parent, self._display.warning)
+        drill_evidence.write_reports(self.record_file.parent, self._display.warning)
         upload = functools.partial(self._upload_metrics, self.metrics["hosts"])
         with self._sharing():
-            drill_evidence.bring_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self._display.warning)
+            drill_evidence.publish_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self._display.warning)
 
     @contextlib.contextmanager
     def _sharing(self) -> Iterator[None]:

@@ -71,22 +71,22 @@ class Deployment:
         return {"server": server[1] if server else "", "lost": bool(in_regions), "risk": risk}
 
     def obstacle(self) -> dict[str, str]:
-        """Why the inventory cannot be backed up, as `cause` and `cure`; empty if it can."""
+        """Why the inventory cannot be backed up, as `cause` and `fix`; empty if it can."""
         inventory = shlex.quote(str(self._directory))
         then = f"then run holdfast-deploy site -i {inventory}"
         if not self._url.startswith(tuple(repository.CREDENTIALS)):
             cause = "the backups would be lost with the operations host" if self._url else "backups are turned off"
-            return {"cause": cause, "cure": f"set backup_wanted to true and {OFF_SITE}, {then}"}
+            return {"cause": cause, "fix": f"set backup_wanted to true and {OFF_SITE}, {then}"}
         if not boolean(self._own.get("state_in_inventory", False), strict=False):
             cause = f"the CA ({self._own['pki_ca_file']}) is outside the inventory, and would be lost with this machine"
-            return {"cause": cause, "cure": f"run holdfast-deploy move-state -i {inventory}, {then}"}
+            return {"cause": cause, "fix": f"run holdfast-deploy move-state -i {inventory}, {then}"}
         if not self._passwords:
             cause = "there is no vault password to encrypt the inventory with"
-            return {"cause": cause, "cure": f"create one with holdfast-deploy vault-password, {then}"}
+            return {"cause": cause, "fix": f"create one with holdfast-deploy vault-password, {then}"}
         try:
             self._key()
         except Problem as problem:
-            return {"cause": problem.cause, "cure": problem.cure}
+            return {"cause": problem.cause, "fix": problem.fix}
         return {}
 
     def checklist(self) -> dict[str, Any]:

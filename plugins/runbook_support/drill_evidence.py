@@ -17,7 +17,7 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[2] / "app/src"
 #: How long a client may take to write its last lines.
 STOP_SECONDS = 5.0
-MADE_SECONDS = 300.0
+COMMAND_SECONDS = 300.0
 Warn = Callable[[str], None]
 
 
@@ -32,7 +32,7 @@ def stop_client(run: Path) -> None:
             time.sleep(0.05)
 
 
-def make_pages(run: Path, warn: Warn) -> None:
+def write_reports(run: Path, warn: Warn) -> None:
     """Write the drill's HTML report next to its record, and update the index of all runs."""
     for arguments in (["report", str(run)], ["index", str(run.parent)]):
         code, _output, error = holdfast(*arguments)
@@ -40,7 +40,7 @@ def make_pages(run: Path, warn: Warn) -> None:
             warn(f"holdfast evidence {arguments[0]}: {error}")
 
 
-def bring_metrics(root: Path, hosts: list[str], upload: Callable[[str], list[str]], warn: Warn) -> None:
+def publish_metrics(root: Path, hosts: list[str], upload: Callable[[str], list[str]], warn: Warn) -> None:
     """Publish the latest drill metrics for scraping. `upload` returns the hosts on which it failed."""
     if not hosts:
         return
@@ -56,7 +56,7 @@ def holdfast(*arguments: str) -> tuple[int, str, str]:
     env = os.environ | {"PYTHONPATH": str(SOURCE)}
     command = [sys.executable, "-m", "holdfast", "evidence", *arguments]
     try:
-        done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=MADE_SECONDS)
+        done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS)
     except (OSError, subprocess.SubprocessError) as error:
         return -1, "", str(error)[-300:]
     return done.returncode, done.stdout, (done.stderr or done.stdout).strip()[-300:]

@@ -126,7 +126,7 @@ def test_invalid_options_are_a_usage_error(given):
 def lab(monkeypatch):
     """A fake healthy lab. Returns the health of each region, which tests may change."""
     monkeypatch.setattr(os, "geteuid", lambda: 0)
-    monkeypatch.setattr(machine, "engine_answers", lambda: True)
+    monkeypatch.setattr(machine, "docker_is_running", lambda: True)
     monkeypatch.setattr(hosts, "owner", lambda: str(ROOT))
     found = [hosts.Host("a1", "192.0.2.1", "a", "east", True), hosts.Host("d1", "192.0.2.4", "d", "west", True)]
     monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("192.0.2.0/24", "admin", found, "east"))
@@ -153,7 +153,7 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
     monkeypatch.setattr(lab_drill, "Report", None)  # nothing may start
     with pytest.raises(Problem) as refused:
         lab_drill.main()
-    assert fix in refused.value.cure
+    assert fix in refused.value.fix
 
 
 @pytest.mark.long
@@ -181,7 +181,7 @@ def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, monkey
     ("place", "name", "value", "expected"),
     [
         (os, "geteuid", 1000, "needs root"),
-        (machine, "engine_answers", False, "no lab on this machine"),
+        (machine, "docker_is_running", False, "no lab on this machine"),
         (hosts, "owner", "", "no lab on this machine"),
         (hosts, "owner", "/home/someone", "from /home/someone"),
     ],
@@ -275,7 +275,7 @@ def test_the_wrong_active_region_after_a_drill_stops_the_series(lab, runbook, re
     lab |= health
     with pytest.raises(Problem, match=f"by {active};") as problem:
         lab_drill.expect(hosts.read_inventory(), region, lab_drill.Run(Path("x"), record(runbook)))
-    assert f"run {runbook} -e to={region}" in problem.value.cure and problem.value.cure.endswith(ending)
+    assert f"run {runbook} -e to={region}" in problem.value.fix and problem.value.fix.endswith(ending)
 
 
 REPLICA = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seconds": 0.4}

@@ -63,8 +63,8 @@ def test_bin_test_without_root_suggests_sudo(mode):
     ],
 )
 def test_the_reason_comes_from_the_program(report, command, cause, fix):
-    problem = problem_of(report.command, command, cause="a step failed", cure="fallback", env=os.environ | {"LC_ALL": "C"})
-    assert cause in problem.cause and fix in problem.cure
+    problem = problem_of(report.command, command, cause="a step failed", fix="fallback", env=os.environ | {"LC_ALL": "C"})
+    assert cause in problem.cause and fix in problem.fix
 
 
 @pytest.mark.parametrize(("message", "in_use"), [("Pool overlaps with other one on this address space", True), ("iptables failed", False)])
@@ -72,12 +72,12 @@ def test_another_address_range_is_suggested_only_if_this_one_is_in_use(report, f
     failing("docker", f"Error response from daemon: {message}")
     monkeypatch.setattr(inventory, "forget_addresses", lambda: None)
     problem = problem_of(hosts.make_network, report, hosts.Lab("192.0.2.0/24", "admin", []))
-    assert message in problem.cause and ("HOLDFAST_LAB_PREFIX" in problem.cure) is in_use
+    assert message in problem.cause and ("HOLDFAST_LAB_PREFIX" in problem.fix) is in_use
 
 
 def test_a_permission_error_on_the_docker_socket_is_not_reported_as_a_missing_lab(failing):
     failing("docker", "dial unix /var/run/docker.sock: connect: permission denied")
-    assert "docker.sock" in problem_of(machine.engine_answers).cause
+    assert "docker.sock" in problem_of(machine.docker_is_running).cause
 
 
 def test_a_host_that_died_is_not_a_slow_boot(failing):

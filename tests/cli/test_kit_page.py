@@ -69,4 +69,4 @@ def test_a_mistyped_or_missing_line_is_found(page):
 def test_a_mistyped_name_is_found():
     with pytest.raises(Problem) as refusal:
         parse(released(KIT).replace("vault_password", "vault_pasword"), "kit.ini")
-    assert "vault_password" in refusal.value.cause and "line 5" in refusal.value.cure
+    assert "vault_password" in refusal.value.cause and "line 5" in refusal.value.fix

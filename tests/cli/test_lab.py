@@ -60,7 +60,7 @@ def test_a_failing_command_reports_cause_fix_and_log(state, capsys):
     log = progress.Report("try", 1, state / "log")
     with pytest.raises(progress.Problem) as caught:
         with log.step("Install"):
-            log.command(["sh", "-c", "echo E: Failed to fetch; exit 100"], cause="the mirror failed", cure="try again")
+            log.command(["sh", "-c", "echo E: Failed to fetch; exit 100"], cause="the mirror failed", fix="try again")
     log.fail(caught.value)
     out = capsys.readouterr().out
     assert "FAILED" in out and "Cause: the mirror failed: E: Failed to fetch\nFix:   try again" in out
@@ -81,7 +81,7 @@ def test_sigterm_also_ends_the_child_process(tmp_path):
 
 
 def test_engine_that_does_not_start_names_its_log(state, monkeypatch):
-    monkeypatch.setattr(machine, "engine_answers", lambda: False)
+    monkeypatch.setattr(machine, "docker_is_running", lambda: False)
     monkeypatch.setattr(machine.shutil, "which", lambda _: "/usr/sbin/dockerd")
     monkeypatch.setattr(machine.Path, "is_dir", lambda _: False)
     monkeypatch.setattr(machine, "ENGINE_LOG", state / "dockerd.log")
@@ -90,7 +90,7 @@ def test_engine_that_does_not_start_names_its_log(state, monkeypatch):
     monkeypatch.setattr(machine.subprocess, "Popen", lambda *_, **__: type("P", (), {"pid": 1})())
     with pytest.raises(progress.Problem, match="does not answer") as caught:
         machine.engine(progress.Report("try", 1, state / "log"))
-    assert "dockerd.log" in caught.value.cure
+    assert "dockerd.log" in caught.value.fix
 
 
 def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
@@ -99,7 +99,7 @@ def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
     for act in (lambda r: hosts.make(r, lab, "image"), lambda r: hosts.remove(r, any_owner=False)):
         with pytest.raises(progress.Problem, match=f"from {state}") as caught:
             act(progress.Report("try", 1, state / "log"))
-        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.cure  # the owner's directory is not a checkout
+        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.fix  # the owner's directory is not a checkout
 
 
 def test_the_lab_of_a_deleted_checkout_is_removed(state, monkeypatch, host_programs):
@@ -142,14 +142,14 @@ def test_an_unusable_host_is_reported_with_a_fix(state, host_programs, monkeypat
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
     with pytest.raises(progress.Problem, match=cause) as caught:
         hosts._wait_until_usable(lab, lab.hosts[0])
-    assert "lab-a1" in caught.value.cause and "docker exec lab-a1" in caught.value.cure and "not there yet" in caught.value.detail
+    assert "lab-a1" in caught.value.cause and "docker exec lab-a1" in caught.value.fix and "not there yet" in caught.value.detail
 
 
 def test_a_missing_virtualenv_is_reported_with_a_fix(monkeypatch, tmp_path):
     monkeypatch.setattr(paths, "VENV", tmp_path)
     with pytest.raises(progress.Problem, match="no Python environment") as caught:
         hosts.read_inventory()
-    assert "bin/lab" in caught.value.cure
+    assert "bin/lab" in caught.value.fix
 
 
 @pytest.mark.parametrize("command", ["--help", "nonsense"])

@@ -73,7 +73,7 @@ def test_invalid_input_is_refused_with_cause_and_fix(tmp_path, monkeypatch, host
     monkeypatch.setattr(sys, "stdin", io.StringIO())
     with pytest.raises(Problem) as refused:
         init.main(arguments(tmp_path / "mine", hosts, **given), "init")
-    assert expected in refused.value.cause and refused.value.cure
+    assert expected in refused.value.cause and refused.value.fix
     assert not (tmp_path / "mine").exists()
 
 

@@ -49,14 +49,14 @@ def run(command, **variables):
 
 def test_the_fix_for_a_world_readable_key_works(connection):
     os.chmod(connection.key, 0o644)
-    run(probe(connection).cure)
+    run(probe(connection).fix)
     assert probe(connection).wrong == ""
 
 
 def test_the_fix_for_a_passphrase_protected_key_works(connection, tmp_path):
     run(f"ssh-keygen -p -a 1 -N 'some words' -f {connection.key}")
     write_program(tmp_path / "type", "#!/bin/sh\necho some words\n")
-    run(probe(connection).cure, SSH_ASKPASS=str(tmp_path / "type"), SSH_ASKPASS_REQUIRE="force")
+    run(probe(connection).fix, SSH_ASKPASS=str(tmp_path / "type"), SSH_ASKPASS_REQUIRE="force")
     assert probe(connection).wrong == ""
 
 
@@ -66,19 +66,19 @@ def test_a_key_in_the_agent_is_enough(connection, tmp_path, named):
     hidden = (tmp_path / "key").rename(tmp_path / "hidden")
     (tmp_path / "config").write_text("IdentityFile none\n")
     connection = replace(connection, key=named and str(tmp_path / named))
-    assert "ssh-add" in probe(connection).cure
+    assert "ssh-add" in probe(connection).fix
     run(f"ssh-add {hidden}")
     assert probe(connection).wrong == ""
 
 
 def test_an_unauthorized_key_suggests_ssh_copy_id(connection):
     run(f"rm {connection.key}*; ssh-keygen -t ed25519 -N '' -f {connection.key}")
-    assert f"ssh-copy-id -i {connection.key} -p 2222 root@{ADDRESS}" in probe(connection).cure
+    assert f"ssh-copy-id -i {connection.key} -p 2222 root@{ADDRESS}" in probe(connection).fix
 
 
 def test_an_agent_with_too_many_keys_suggests_identities_only(connection, tmp_path):
     run(f"cd {tmp_path}; for n in 1 2 3 4 5 6 7; do ssh-keygen -t ed25519 -N '' -f other$n; ssh-add other$n; done")
-    assert "-o IdentitiesOnly=yes" in probe(connection).cure
+    assert "-o IdentitiesOnly=yes" in probe(connection).fix
     assert probe(replace(connection, arguments=f"{connection.arguments} -o IdentitiesOnly=yes")).wrong == ""
 
 
@@ -86,7 +86,7 @@ def test_the_fix_for_a_host_block_that_does_not_match_the_address_works(connecti
     (tmp_path / "config").write_text(f"Host a1\n  HostName {ADDRESS}\n  Port 2222\n")
     result = probe(replace(connection, port=0))
     assert "port" in result.wrong
-    (tmp_path / "config").write_text((tmp_path / "config").read_text().replace("Host a1", result.cure.rpartition(": ")[2]))
+    (tmp_path / "config").write_text((tmp_path / "config").read_text().replace("Host a1", result.fix.rpartition(": ")[2]))
     assert probe(replace(connection, port=0)).wrong == ""
 
 
@@ -94,7 +94,7 @@ def test_a_config_that_discards_host_keys_is_reported(connection, tmp_path):
     (tmp_path / "known").write_text("")
     (tmp_path / "config").write_text("StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n")
     result = probe(connection)
-    assert "UserKnownHostsFile" in result.wrong and "--accept-host-keys" not in result.cure
+    assert "UserKnownHostsFile" in result.wrong and "--accept-host-keys" not in result.fix
     assert probe(replace(connection, checks_key=False)).wrong == ""
 
 
@@ -105,4 +105,4 @@ def test_a_config_that_discards_host_keys_is_reported(connection, tmp_path):
 def test_other_failures_show_the_ssh_error(connection, tmp_path, config, reason):
     (tmp_path / "config").write_text(f"Host {ADDRESS}\n  {config}\n")
     result = probe(connection)
-    assert reason in result.wrong and result.cure.endswith(f"-v {ADDRESS} true"), result
+    assert reason in result.wrong and result.fix.endswith(f"-v {ADDRESS} true"), result

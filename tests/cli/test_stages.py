@@ -65,7 +65,7 @@ def test_lint_and_simulation_run_in_parallel_with_molecule(tmp_path, monkeypatch
     pairs = [("molecule", "lint"), ("lint", "simulation"), ("simulation", "molecule")]
     scripts = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
     scripts["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
-    monkeypatch.setattr(tests, "_images_ahead", lambda: None)
+    monkeypatch.setattr(tests, "_prebuild_images", lambda: None)
     monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {scripts.get(name, 'true')}"]] for name in tests.ALL})
     assert tests.main([], "") == 0
     assert re.search(r"molecule \d+ s, simulation beside them, lint beside them; failed: nothing", capsys.readouterr().out)

@@ -123,7 +123,7 @@ def test_the_advice_for_a_conflict_takes_the_pulled_vault(team, how):
     pull(ben, anna, how)
     with pytest.raises(Problem) as refusal:
         leftovers.check_conflicts(ben)
-    subprocess.run(re.findall("`(.*)`", refusal.value.cure)[0], shell=True, check=True)
+    subprocess.run(re.findall("`(.*)`", refusal.value.fix)[0], shell=True, check=True)
     assert (ben / PATH).read_bytes() == (anna / PATH).read_bytes()
 
 

@@ -105,7 +105,7 @@ class Sshd(Server):
         (self.place / "sshd_config").write_text("\n".join(lines) + "\n")
         self.url = f"sftp://{USER}@{address}:{self.port}/{self.repositories}"
 
-    def let_in(self, place: Path) -> dict[str, Any]:
+    def authorize(self, place: Path) -> dict[str, Any]:
         """Authorize a new host, with its key in `place`, and return its backup_access."""
         with self.known.open("a") as known:
             known.write(new_key(place / "key") + "\n")
@@ -146,7 +146,7 @@ class S3(Server):
         names = ["-subj", f"/CN={self.address}", "-addext", f"subjectAltName=IP:{self.address}"]
         openssl(self.place, "req", *NEW_CERTIFICATE, *names, "-keyout", str(self.key), "-out", str(self.certificate))
 
-    def let_in(self, _place: Path) -> dict[str, Any]:
+    def authorize(self, _place: Path) -> dict[str, Any]:
         made = {"s3_key_id": secrets.token_hex(8), "s3_secret_key": secrets.token_hex(20)}
         with self.known.open("a") as known:
             known.write(",".join(made.values()) + "\n")

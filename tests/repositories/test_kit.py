@@ -46,7 +46,7 @@ class Operator:
         assert init.main(arguments(self.inventory, ZONES), "init") == 0
         add_vault(self.inventory)
         self.set_variables(
-            backup_repository=server.url, backup_access=server.let_in(place), **({"backup_ca_file": server.ca} if server.ca else {})
+            backup_repository=server.url, backup_access=server.authorize(place), **({"backup_ca_file": server.ca} if server.ca else {})
         )
         for name in ("pki/ca.key", "pki/ca.pem", "images.lock.yml", "known_hosts", ".git/config"):
             (self.inventory / name).parent.mkdir(exist_ok=True)
@@ -178,7 +178,7 @@ def test_no_incomplete_kit_is_printed(operator):
 @pytest.mark.long
 def test_empty_hosts_are_refused_if_backups_exist_under_their_names(tmp_path, monkeypatch):
     with served("sftp") as server:
-        host = Host(tmp_path, server.url, server.let_in(tmp_path))
+        host = Host(tmp_path, server.url, server.authorize(tmp_path))
         host.env |= roles_without_apt(tmp_path)
         host.variables["backup_server_host"] = "a1"
         on_operations = {"backup_repository": "rest:https://127.0.0.1:1/", "backup_server_directory": str(server.repositories)}

@@ -35,7 +35,7 @@ def host(server, tmp_path_factory):
 def authorized_host(server, place: Path) -> Host:
     """Create a host with its own credentials for the server."""
     place.mkdir()
-    made = Host(place, server.url, server.let_in(place), server.ca)
+    made = Host(place, server.url, server.authorize(place), server.ca)
     (place / "store/db_g1/sets/1.json").write_text('{"a": "set"}\n')
     (place / "store/db_g1/files/base").write_bytes(os.urandom(100_000))
     return made

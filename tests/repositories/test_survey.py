@@ -26,7 +26,7 @@ class Site:
     """The repository of host a1, behind a link with adjustable latency and faults."""
 
     def __init__(self, place: Path, server, link) -> None:
-        self.server, self.link, self.store, keys = server, link, place / "store/db_g1", server.let_in(place)
+        self.server, self.link, self.store, keys = server, link, place / "store/db_g1", server.authorize(place)
         self.host, self.history = Host(place, link.url, keys, server.ca), History(server.repositories / "a1", PASSWORD)
         self.access = keys | {"repository": link.url, "repository_password": PASSWORD}
         self.access |= {"ca": Path(server.ca).read_text()} if server.ca else {"host_keys": server.public}

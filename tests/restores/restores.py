@@ -230,7 +230,7 @@ class RemoteRepository(Repository):
 
     def __init__(self, place: Path, server: Sshd | S3) -> None:
         place.mkdir()
-        self.host = Host(place, server.url, server.let_in(place), server.ca)
+        self.host = Host(place, server.url, server.authorize(place), server.ca)
         code, output = self.host.play("access", "repository")
         assert code == 0, output
 

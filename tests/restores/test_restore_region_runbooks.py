@@ -16,7 +16,7 @@ from restores import west_fenced
 
 PARTIAL_ADOPTION = """
 from holdfast.cli import main
-from holdfast.nodes.look import RegionNodes
+from holdfast.nodes.poll import RegionNodes
 whole = RegionNodes.move
 def move(self, node, run_id, expected, new, *more):
     return "timeout" if (node, new.state) == ("db_g3", "promoted") else whole(self, node, run_id, expected, new, *more)

@@ -13,7 +13,7 @@ import pytest
 import yaml
 from holdfast.health import host
 from holdfast.health.deployment import Deployment
-from holdfast.health.judge import Side, judge
+from holdfast.health.diagnosis import RegionView, diagnose
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from host_variables import add_vault
@@ -112,12 +112,12 @@ def from_health() -> set[str]:
     addresses = dict.fromkeys(NAMES, "127.0.0.1")
     causes = [({}, {}), ({"a": "its certificate is refused"}, {}), ({}, {"a": "Bad file format"}), ({}, {"a": "AOF write error"})]
     sides = [
-        (Side("west", west, addresses, *cause), Side("east", east, addresses))
+        (RegionView("west", west, addresses, *cause), RegionView("east", east, addresses))
         for west in states("west", "east")
         for east in states("east", "west")
         for cause in causes
     ]
-    findings = [finding for pair in sides for finding in judge(*pair)[1]]
+    findings = [finding for pair in sides for finding in diagnose(*pair)[1]]
     return {
         finding.next.replace("node=a", "node=db_g1") for finding in [*findings, *host.differing_versions({"1": ["a"], "2": ["b"]}, "here")]
     }
@@ -160,7 +160,7 @@ def rejection(command: str, place: Path) -> str:
 
 def test_every_suggested_command_is_accepted(annotations, deployment, inventory, tmp_path):
     health = {filled(deployment.complete(advice), DECISION) for advice in from_health()}
-    source = (ROOT / "app/src/holdfast/health/judge.py").read_text()
+    source = (ROOT / "app/src/holdfast/health/diagnosis.py").read_text()
     named = {path.stem for path in ROOT.glob("runbooks/*.yml") if re.search(rf'["/]{path.stem}[".]', source)}
     assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), "from_health() lacks a state"
 

@@ -145,7 +145,7 @@ def _check_nodes(loaded: settings.Settings) -> int:
 
 
 def _member_settings() -> settings.NodeSettings:
-    from .nodes.look import with_current_members
+    from .nodes.poll import with_current_members
 
     return with_current_members(settings.load_nodes(os.environ))
 

@@ -24,7 +24,7 @@ _LAYOUTS = (
     "%b %d %I:%M:%S %p %Y",
 )
 #: The advice to show when a timestamp cannot be parsed.
-CURE = "give a date, time and time zone, such as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
+FIX = "give a date, time and time zone, such as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
 
 
 def parse(text: str) -> int:
@@ -53,7 +53,7 @@ def _local(words: str) -> str:
     return ""
 
 
-def shown(seconds: float) -> str:
+def format_time(seconds: float) -> str:
     return datetime.fromtimestamp(int(seconds), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 

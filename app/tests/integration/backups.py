@@ -113,7 +113,7 @@ class Backups:
 
 
 def moment(to: float | str) -> str:
-    return to if isinstance(to, str) else moments.shown(to)
+    return to if isinstance(to, str) else moments.format_time(to)
 
 
 def keys_of(directory: Path) -> set[str]:

@@ -6,7 +6,7 @@ import sys
 from typing import Any
 
 from holdfast import cli
-from holdfast.nodes.look import RegionNodes
+from holdfast.nodes.poll import RegionNodes
 
 uncut = RegionNodes.move
 left = int(os.environ["MOVES"])

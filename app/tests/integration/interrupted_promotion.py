@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast import cli
 from holdfast.nodes.guard import RECOVERING, Guard
-from holdfast.nodes.look import RegionNodes
+from holdfast.nodes.poll import RegionNodes
 
 uncut = RegionNodes.move
 marked: list[str] = []

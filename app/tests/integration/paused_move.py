@@ -10,7 +10,7 @@ import time
 from typing import Any
 
 from holdfast import cli
-from holdfast.nodes.look import RegionNodes
+from holdfast.nodes.poll import RegionNodes
 
 unpaused = RegionNodes.move
 pauses = [float(os.environ["PAUSE_SEC"])]

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from holdfast.cli import main
 from holdfast.nodes.guard import FENCED, Guard
-from holdfast.nodes.look import RegionNodes
+from holdfast.nodes.poll import RegionNodes
 from holdfast.region import fence
 
 raced: Counter[str] = Counter()

@@ -20,7 +20,7 @@ from restored import Restorable
 from two_regions import Regions
 
 from holdfast.health import probe as bare
-from holdfast.health.judge import HUNG, REFUSED, SILENT
+from holdfast.health.diagnosis import HUNG, REFUSED, SILENT
 from holdfast.settings import Address, load_redis
 
 WITHIN_SECONDS = 5

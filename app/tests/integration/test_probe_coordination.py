@@ -10,7 +10,7 @@ from cluster import Cluster, wait_for
 from test_probe import target, token
 from test_probe_faults import lines, report, start
 
-from holdfast.evidence import drill, judge, measure
+from holdfast.evidence import drill, evaluation, measure
 
 
 def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: None) -> dict | None:
@@ -75,5 +75,5 @@ def test_only_an_unplanned_failover_excuses_a_loss(
     planned = drill_files.record(runbook="dr_failback", fault={"kind": "none", "at": drill_files.at(10)})
     for record, passes in ((planned, planned_passes), (drill_files.record(), unplanned_passes)):
         run = drill.load(drill_files.write(tmp_path, record, log))
-        verdict = judge.evaluate(run, measure.measure(tmp_path / drill.PROBE, run))
+        verdict = evaluation.evaluate(run, measure.measure(tmp_path / drill.PROBE, run))
         assert (verdict.measured, verdict.verdict == "passed") == (True, passes), verdict.reasons

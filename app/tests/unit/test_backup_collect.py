@@ -93,7 +93,7 @@ def test_after_a_backward_clock_step_every_restore_is_correct_or_refused(node: F
         right += 1
         before_the_jump = to <= top - 3000
         expected = {k for n, at, k in ran if at < to and (n < count or not before_the_jump)}
-        assert found == expected, moments.shown(to)
+        assert found == expected, moments.format_time(to)
     assert right > 8
     assert refused > 20
 

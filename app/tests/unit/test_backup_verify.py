@@ -135,8 +135,8 @@ def test_verify_refuses_a_directory_restored_to_a_different_time(tmp_path: Path,
     result = json.loads((into / "restored.json").read_text())
     assert (result["moment"], result["line"]) == (to, node.sets()[0].listing[0])
     verify = ("verify", "--store", node.store, "--directory", into, "--to")
-    assert "no census" in run(*verify, moments.shown(to))[1][-1]["why"]  # so the time check passed
-    for other in (moments.shown(to + 10), "newest"):
+    assert "no census" in run(*verify, moments.format_time(to))[1][-1]["why"]  # so the time check passed
+    for other in (moments.format_time(to + 10), "newest"):
         code, events = run(*verify, other)
         assert code == 4
         assert "not restored to" in events[-1]["why"]

@@ -17,8 +17,8 @@ import holdfast
 from holdfast.cli import main
 from holdfast.health import host
 from holdfast.health.deployment import VARIABLE, Deployment
+from holdfast.health.diagnosis import DRY_RUN, HUNG, REFUSED, SILENT, RegionView, diagnose
 from holdfast.health.findings import Finding, deduplicate, detected
-from holdfast.health.judge import DRY_RUN, HUNG, REFUSED, SILENT, Side, judge
 from holdfast.health.outage import without_symptoms
 from holdfast.health.page import health_page
 from holdfast.health.report import Report, merge_reports
@@ -34,15 +34,18 @@ def diagnose(
     west: dict[str, Status], east: dict[str, Status], log_tail: str = "", **probes: str
 ) -> tuple[str, dict[str, Finding]]:
     """Diagnose from the host of west's node a, whose log ends with ``log_tail``. Keys are "CODE" or "CODE node"."""
-    sides = Side("west", west, HOSTS, probes, {"a": log_tail}), Side(other_name("west", east), east, HOSTS)
-    summary, findings = judge(*sides)
+    sides = RegionView("west", west, HOSTS, probes, {"a": log_tail}), RegionView(other_name("west", east), east, HOSTS)
+    summary, findings = diagnose(*sides)
     return summary, {" ".join(filter(None, (f.code, f.labels.get("node")))): f for f in findings}
 
 
 def test_a_healthy_deployment_has_no_findings() -> None:
     assert diagnose(WEST, EAST) == ("west is active with 3 of 3 nodes; 3 of 3 standby replicas are connected", {})
     alone = {node: primary(node, confirmed=False) for node in NAMES}
-    assert judge(Side("west", alone, HOSTS, alone=True), Side("", {}, {})) == ("west is active with 3 of 3 nodes", [])
+    assert diagnose(RegionView("west", alone, HOSTS, alone=True), RegionView("", {}, {})) == (
+        "west is active with 3 of 3 nodes",
+        [],
+    )
 
 
 @pytest.mark.parametrize(
@@ -165,7 +168,7 @@ def test_without_an_active_region_the_matching_runbook_is_suggested() -> None:
         assert [(f.code, f.next) for f in by_code.values()] == [
             ("NoRegionServes", DRY_RUN.format("open_region", "west"))
         ]
-    [alone] = judge(Side("west", closed, HOSTS, alone=True), Side("", {}, {}))[1]
+    [alone] = diagnose(RegionView("west", closed, HOSTS, alone=True), RegionView("", {}, {}))[1]
     assert alone.next == DRY_RUN.format("open_region", "west")
     _summary, by_code = diagnose(closed, gone)
     assert list(by_code) == ["RegionUnseen"], "it may serve"
@@ -335,7 +338,7 @@ EAST_IS_OFF = (
     "west", [{n: primary(n, "west", 2, PROMOTED) for n in NAMES}, WEST], ids=["failover", "standby"]
 )
 def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Status]) -> None:
-    summary, direct = judge(Side("west", west, HOSTS), Side("east", GONE, HOSTS))
+    summary, direct = diagnose(RegionView("west", west, HOSTS), RegionView("east", GONE, HOSTS))
     monitor = alert("MonitoringBroken", host="192.0.2.9")
     own = Report(summary, (*direct, *EAST_IS_OFF, monitor))
     report = merge_reports({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
@@ -357,14 +360,14 @@ def test_a_lost_region_hides_only_what_it_explains() -> None:
 @pytest.mark.parametrize(
     ("other", "lost", "next"),
     [
-        (Side("east", GONE, HOSTS, OFF), ["west", "east"], "ssh 192.0.2.1 uptime"),
-        (Side("", {}, {}), ["west"], "ssh 192.0.2.1 uptime"),
-        (Side("east", GONE, HOSTS, dict.fromkeys(NAMES, REFUSED)), ["west"], "docker start a"),
+        (RegionView("east", GONE, HOSTS, OFF), ["west", "east"], "ssh 192.0.2.1 uptime"),
+        (RegionView("", {}, {}), ["west"], "ssh 192.0.2.1 uptime"),
+        (RegionView("east", GONE, HOSTS, dict.fromkeys(NAMES, REFUSED)), ["west"], "docker start a"),
     ],
     ids=["both regions", "one region", "standby stopped"],
 )
-def test_no_failover_is_suggested_without_a_region_to_take_over(other: Side, lost: list[str], next: str) -> None:
-    findings = [f for f in judge(Side("west", GONE, HOSTS, OFF), other)[1] if f.code == "RegionUnseen"]
+def test_no_failover_is_suggested_without_a_region_to_take_over(other: RegionView, lost: list[str], next: str) -> None:
+    findings = [f for f in diagnose(RegionView("west", GONE, HOSTS, OFF), other)[1] if f.code == "RegionUnseen"]
     assert sorted(f.labels["region"] for f in findings) == sorted(lost)
     assert all(f.severity == "critical" and f.next.endswith(next) for f in findings)
 

@@ -81,8 +81,8 @@ def test_adoption_refuses_a_backup_from_before_the_horizon():
     horizon = moments.parse(T) - 1800
     own = {n: restored(n, horizon_ms=horizon * 1000) for n in NAMES}
     own |= {
-        "b": restored("b", restored_to=moments.shown(horizon)),
-        "c": restored("c", restored_to=moments.shown(horizon - 1)),
+        "b": restored("b", restored_to=moments.format_time(horizon)),
+        "c": restored("c", restored_to=moments.format_time(horizon - 1)),
     }
     with pytest.raises(UnfitNodes) as unfit:
         adopt_plan(own, {}, frozenset(), "east", 3, RestoreTarget(NEWEST), GRACE)

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from holdfast.slow import readings
+from holdfast.slow.diagnosis import diagnose
 from holdfast.slow.figures import HERE, READY, RUNS, STOPPED, VOTES, HostSample, summarize_times
-from holdfast.slow.judge import diagnose
 from holdfast.slow.parts import parts
 from holdfast.slow.plan import Refused, return_to_service, take_out
 from holdfast.slow.report import text

@@ -171,7 +171,7 @@ def _ask(question: str, parse: Callable[[str], Any]) -> Any:
         try:
             return parse(input(f"{question}: ").strip())
         except Problem as problem:
-            print(f"  {problem.cause}: {problem.cure}")
+            print(f"  {problem.cause}: {problem.fix}")
 
 
 def _ask_hosts() -> list[Host]:

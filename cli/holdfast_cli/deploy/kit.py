@@ -41,7 +41,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
         page = render(kit)
         _open(page, "the kit")
     except Problem as problem:
-        print(f"Cause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
+        print(f"Cause: {problem.cause}\nFix:   {problem.fix}", file=sys.stderr)
         return problem.code
     print(page, end="")
     return 0
@@ -95,7 +95,7 @@ def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Ki
     if kit is None:
         raise Problem("Ansible cannot read the inventory", f"holdfast-deploy preflight {shlex.join(arguments)} shows why")
     if "cause" in kit:
-        raise Problem(kit["cause"], kit["cure"])
+        raise Problem(kit["cause"], kit["fix"])
     return kit
 
 
@@ -108,7 +108,7 @@ def _open(page: str, source: str) -> tuple[Kit, Archive, str]:
     except Problem as problem:
         if not changed:
             raise
-        raise Problem(problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.cure}") from None
+        raise Problem(problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.fix}") from None
 
 
 def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
@@ -125,8 +125,8 @@ def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
     try:
         archive = Archive.loads(pipe.run("decrypt", encrypted, kit["vault_password"].encode()))
     except pipe.Rejected as error:
-        cure = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
-        raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {error.cause}", cure) from None
+        fix = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
+        raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {error.cause}", fix) from None
     if set(archive.hosts).isdisjoint(kit["hosts"].replace(",", " ").split()):
         cause = f"the kit is for {kit['hosts']}, but {source.url} holds the inventory of {', '.join(archive.hosts)}"
         raise Problem(cause, "use that deployment's kit, or correct the repository's address; each deployment needs its own")

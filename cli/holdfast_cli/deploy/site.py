@@ -138,12 +138,12 @@ def _check_requirements(inventory: Inventory, probes: list[Seen], retry_command:
             tried = ssh.try_password(need_password, password)
         else:
             fix = "run this in a terminal, or set ansible_become_password in the inventory's vault"
-            tried = [replace(host, wrong="sudo requires a password", cure=fix) for host in need_password]
+            tried = [replace(host, wrong="sudo requires a password", fix=fix) for host in need_password]
         probes = [host for host in probes if not host.wants_password] + tried
     failed = [host for host in probes if host.wrong]
     running = any(host.used for host in probes)
     unmet = ([] if running else inventory.problems) + host_checks.check_hosts(probes, inventory.needs) + list(_missing_access(inventory))
-    rows = sorted([*unmet, *((host.connection.name, host.wrong, host.cure) for host in failed)])
+    rows = sorted([*unmet, *((host.connection.name, host.wrong, host.fix) for host in failed)])
     if not rows:
         return password
     table = _table([("where", "problem", "fix"), *rows])
@@ -191,7 +191,7 @@ def _trust_host_keys(probes: list[Seen], accept: bool) -> list[Seen]:
         if host.connection not in found:
             return host
         by_hand = f"log in once manually, and to the jump host if there is one: ssh {host.connection.address}"
-        return replace(host, cure="answer yes at the prompt, or add --accept-host-keys" if found[host.connection] else by_hand)
+        return replace(host, fix="answer yes at the prompt, or add --accept-host-keys" if found[host.connection] else by_hand)
 
     return [updated(host) for host in probes]
 
@@ -203,7 +203,7 @@ def _table(rows: Sequence[tuple[str, ...]]) -> str:
 
 def _smoke_test(inventory: Inventory, fix: str) -> tuple[str, str]:
     """Write and read a key through every edge of the active region. Returns an edge's URL and a note for the progress line."""
-    client = replace(inventory.client, cure=fix)
+    client = replace(inventory.client, fix=fix)
     active = inventory.active_at_first
     if not inventory.token_file.exists() or not inventory.ca_file.exists():
         note = "skipped: no token"

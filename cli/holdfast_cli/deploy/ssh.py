@@ -49,11 +49,11 @@ class Way:
 
 @dataclass(frozen=True)
 class Seen:
-    """The result of probing a host. `wrong` is the problem and `cure` its fix; both are empty if the host passed."""
+    """The result of probing a host. `wrong` is the problem and `fix` its fix; both are empty if the host passed."""
 
     connection: Way
     wrong: str = ""
-    cure: str = ""
+    fix: str = ""
     unreachable: bool = False  # the login failed, so Ansible would skip the host
     used: bool = False  # a Redis node has run on it
     new: bool = False  # it has Python, and Holdfast is not installed
@@ -123,7 +123,7 @@ def try_password(probes: Sequence[Seen], password: str) -> list[Seen]:
             cause, fix = "rejected the sudo password", "type it again, or set the host's ansible_become_password in the vault"
         else:
             cause, fix = f"sudo failed: {ssh_failures.summary(stderr)}", "check the user's account and sudoers entry on the host"
-        return replace(probe, wrong=cause, cure=fix)
+        return replace(probe, wrong=cause, fix=fix)
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(attempt, probes))

@@ -121,7 +121,7 @@ def _warn_of_returned(tokens: Tokens, given: argparse.Namespace) -> None:
     try:
         revocations.check(entries, revoked, tokens.reinstated, given.inventory)
     except Problem as problem:
-        print(f"WARNING: {problem.cause}. site refuses to deploy them.\nFix: {problem.cure}")
+        print(f"WARNING: {problem.cause}. site refuses to deploy them.\nFix: {problem.fix}")
 
 
 def _listing(tokens: Tokens) -> str:

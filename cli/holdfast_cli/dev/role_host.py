@@ -48,7 +48,7 @@ class RoleHost:
             ["docker", "exec", "--interactive", self.name, "timeout", str(hosts.BOOT_SECONDS), "sh", "-ec", FIRST_BOOT],
             input=key.with_suffix(".pub").read_text(),
             cause=f"the container {self.name} did not boot",
-            cure=f"run the scenario with --destroy=never and read docker logs {self.name}",
+            fix=f"run the scenario with --destroy=never and read docker logs {self.name}",
         )
         network = json.loads(run(["docker", "container", "inspect", self.name]))[0]["NetworkSettings"]["Networks"][self.name]
         known_hosts.write_text(f"{network['IPAddress']} {host_key}")
@@ -66,7 +66,7 @@ class RoleHost:
         return 0
 
     def destroy(self) -> int:
-        if machine.engine_answers():
+        if machine.docker_is_running():
             if hosts.inspect(self.name):
                 self.report.command(["docker", "rm", "--force", "--volumes", self.name])
             if hosts.docker("network", "inspect", self.name).returncode == 0:

@@ -144,7 +144,7 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
             step.note = programs.prepare(report) if install else programs.check_environment()
         background: dict[str, list[Future[CommandResult]]] = {}
         for number, name in enumerate(chosen):
-            image_build = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
+            image_build = _prebuild_images() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
                 for later in takewhile(BACKGROUND.__contains__, chosen[number + 1 :]):
                     background[later] = [background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in STAGES[later]]
@@ -187,7 +187,7 @@ def _terminate(process: "subprocess.Popen[str]") -> None:
     process.terminate()
 
 
-def _images_ahead() -> threading.Thread:
+def _prebuild_images() -> threading.Thread:
     """Start Docker and build the lab's images in the background, using CPU time that the integration tests leave idle.
 
     Errors are ignored here. The stage that needs the images hits and reports them.

@@ -161,4 +161,4 @@ def _link(host: hosts.Host) -> Link:
 
 def _run(report: Report, command: str) -> str:
     fix = f"fix the error above and run the same command again, or remove the delay: {paths.LAB} delay --regions 0"
-    return report.command(command.split(), cause="the packet delay could not be set up", cure=fix)
+    return report.command(command.split(), cause="the packet delay could not be set up", fix=fix)

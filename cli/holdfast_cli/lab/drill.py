@@ -181,7 +181,7 @@ def expect(lab: hosts.Lab, region: str, run: Run) -> None:
 
 def power_on(report: Report, lab: hosts.Lab, region: str) -> None:
     """Start the region's hosts, and wait until its edges are up and reject clients."""
-    report.command([sys.executable, str(paths.ROOT / "bin/lab"), "create"], cause="the hosts did not start", cure=f"{LAB} create")
+    report.command([sys.executable, str(paths.ROOT / "bin/lab"), "create"], cause="the hosts did not start", fix=f"{LAB} create")
     own = [edge for edge in edges.of(lab) if edge.region == region]
     closed = smoke_test.CLOSED - {"no answer"}
     wait(f"{region} to boot and reject clients", BOOT_SECONDS, lambda: all(edges.health(edge, "cp") in closed for edge in own))

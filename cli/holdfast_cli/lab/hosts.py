@@ -70,7 +70,7 @@ def read_inventory() -> Lab:
 
 def existing() -> Lab:
     """This checkout's lab; a Problem if there is none."""
-    if not machine.engine_answers() or not owner():
+    if not machine.docker_is_running() or not owner():
         raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
     check_owner()
     return read_inventory()
@@ -157,7 +157,7 @@ def make_network(report: Report, lab: Lab) -> None:
         )
     except Problem as problem:
         if "overlap" in problem.cause:
-            problem.cure = f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}"
+            problem.fix = f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}"
         inventory.forget_addresses()
         raise
 
@@ -166,7 +166,7 @@ def create_host(report: Report, host: Host, image: str) -> None:
     report.command(
         ["docker", "create", "--name", host.name, "--hostname", host.name, "--network", NETWORK, "--ip", host.address,
          "--label", f"{LABEL}={paths.OWNER}", *systemd_options(), image],
-        cause=f"the host {host.name} could not be created", cure=f"{LAB} down, then {LAB}",
+        cause=f"the host {host.name} could not be created", fix=f"{LAB} down, then {LAB}",
     )  # fmt: skip
 
 
@@ -175,7 +175,7 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
         return False
     if inspect(host.name) is None:
         create_host(report, host, image)
-    report.command(["docker", "start", host.name], cause=f"the host {host.name} did not start", cure=f"{LAB} down, then {LAB}")
+    report.command(["docker", "start", host.name], cause=f"the host {host.name} did not start", fix=f"{LAB} down, then {LAB}")
     return True
 
 
@@ -252,7 +252,7 @@ def remove(report: Report, any_owner: bool) -> str:
         check_owner()
     names = docker("ps", "-aq", "--filter", f"label={LABEL}").stdout.split()
     if names:
-        report.command(["docker", "rm", "-f", "-v", *names], cure=f"run {LAB} down again")
+        report.command(["docker", "rm", "-f", "-v", *names], fix=f"run {LAB} down again")
     if docker("network", "inspect", NETWORK).returncode == 0:
-        report.command(["docker", "network", "rm", NETWORK], cure=f"docker network inspect shows what still uses it; run {LAB} down again")
+        report.command(["docker", "network", "rm", NETWORK], fix=f"docker network inspect shows what still uses it; run {LAB} down again")
     return f"{len(names)} removed"

@@ -161,7 +161,7 @@ def python_environment(report: Report) -> str:
     return "installed"
 
 
-def engine_answers() -> bool:
+def docker_is_running() -> bool:
     """Whether Docker responds. Raises a Problem if permission is denied, because Docker and a lab may still be running."""
     if not shutil.which("docker"):
         return False
@@ -173,20 +173,20 @@ def engine_answers() -> bool:
 
 def engine(report: Report) -> str:
     """Ensure that Docker is running, installing Debian's package if needed. Returns a note for the progress line."""
-    if engine_answers():
+    if docker_is_running():
         return "there"
     note = "started"
     if not shutil.which("dockerd"):
         install(report, ["docker.io", "iptables", *(["docker-cli"] if debian_release() == "13" else [])])
         note = "installed"
     if Path("/run/systemd/system").is_dir():
-        report.command(["systemctl", "start", "docker"], cure="see why: journalctl -u docker; then run the same command again")
+        report.command(["systemctl", "start", "docker"], fix="see why: journalctl -u docker; then run the same command again")
     else:
         with ENGINE_LOG.open("ab") as log:
             process = subprocess.Popen(["dockerd"], stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         ENGINE_PID.write_text(str(process.pid))
     for _ in range(120):
-        if engine_answers():
+        if docker_is_running():
             return note
         time.sleep(0.5)
     raise Problem(

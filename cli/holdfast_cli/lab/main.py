@@ -303,7 +303,7 @@ def down(args: argparse.Namespace) -> int:
         with report.step("Remove hosts, volumes and network") as step:
             if paths.SSH_KEY.exists() and shutil.which("dockerd"):  # a stopped engine still has the hosts
                 machine.engine(report)
-            step.note = hosts.remove(report, args.any) if machine.engine_answers() else "no engine"
+            step.note = hosts.remove(report, args.any) if machine.docker_is_running() else "no engine"
             delays.remove()
             machine.restore_overcommit()
         with report.step("Stop the Docker Engine if the lab started it") as step:

@@ -41,7 +41,7 @@ def heal(report: Report, lab: hosts.Lab) -> str:
     output = report.command(
         [*hosts.ssh_command(lab, first), "sudo", "holdfast", "repair", "--all"],
         cause="a node could not be repaired",
-        cure=f"see the error above; run {LAB} again, or {LAB} down to start over without data",
+        fix=f"see the error above; run {LAB} again, or {LAB} down to start over without data",
     )
     events = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     ended = next((event for event in events if event.get("event") == "REPAIR_FINISHED"), None)

@@ -90,5 +90,5 @@ class Snapshot:
              f"--volume={self.directory}:/snapshot", "--entrypoint=tar", self.image(host),
              "--numeric-owner", "--xattrs", "--xattrs-include=*", f"--file=/snapshot/{host}.tar", "-C", "/var/lib/docker", *arguments],
             cause=f"the images and containers of {host} could not be copied",
-            cure=f"check the free disk space, remove {paths.shown(self.directory)}, then run the same command again",
+            fix=f"check the free disk space, remove {paths.shown(self.directory)}, then run the same command again",
         )  # fmt: skip

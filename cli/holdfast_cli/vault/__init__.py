@@ -11,4 +11,4 @@ PATH = "group_vars/all/vault.yml"
 
 def explain(problem: Problem) -> str:
     """One line for Ansible's output. deploy/inventory.py parses it."""
-    return f"Vault: {problem.cause}. Fix: {problem.cure}"
+    return f"Vault: {problem.cause}. Fix: {problem.fix}"

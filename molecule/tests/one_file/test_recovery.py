@@ -128,7 +128,7 @@ def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user, link):
     server = recall("server")
     user.init_inventory()
     user.add_standby()
-    user.set_variables("backup", backup_repository=link.url, backup_access=server.let_in(user.home))
+    user.set_variables("backup", backup_repository=link.url, backup_access=server.authorize(user.home))
     user.run_cli(*SITE)
     (PLACE / "kit.ini").write_text(user.run_cli("kit", "-i", "mine"))
     for kept in (user.state_directory / "tokens/write", user.place / "mine/pki/ca.pem"):

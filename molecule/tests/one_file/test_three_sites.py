@@ -139,7 +139,7 @@ def test_init_writes_the_inventory(user, outside):
     user.edit_inventory("^    backup_access: .*\n", "")  # in a terminal, site would ask for the key
     user.set_container_variables()
     receiver = {"name": "critical", "webhook_configs": [{"url": f"{pager.url}/page", "send_resolved": False}]}
-    user.set_variables("outside", backup_access=server.let_in(user.home), monitoring_receivers=[receiver])
+    user.set_variables("outside", backup_access=server.authorize(user.home), monitoring_receivers=[receiver])
     user.set_variables("drills", drills_allowed=True, drill_power_off_command=" ".join(POWER_OFF), drill_power_on_command="docker start")
 
 

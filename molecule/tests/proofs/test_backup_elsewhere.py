@@ -27,7 +27,7 @@ def elsewhere(request, lab, backed_up, tmp_path_factory):
     """Point backups at an external server, with separate credentials per host, and back up every node to it."""
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with served(request.param, gateway) as server:
-        access = {name: server.let_in(tmp_path_factory.mktemp(name)) for name in [*with_nodes(lab), "lab-ops1"]}
+        access = {name: server.authorize(tmp_path_factory.mktemp(name)) for name in [*with_nodes(lab), "lab-ops1"]}
         variables = {"backup_repository": server.url, "keys_of": access, "backup_access": "{{ keys_of[inventory_hostname] }}"}
         if server.ca:
             variables["backup_ca_file"] = server.ca

@@ -22,7 +22,7 @@ AMOUNT = re.compile(r"(\d+(?:\.\d+)?) ?(d|h|min|m|sec|s|$) ?")
 
 def utc_timestamp(given: object) -> str:
     """Formats a time like 2026-05-01T10:14:59Z. YAML or JSON may already have turned ``given`` into a number or a datetime."""
-    return str(given) if timestamp_error(given) else moments.shown(moments.parse(str(given)))
+    return str(given) if timestamp_error(given) else moments.format_time(moments.parse(str(given)))
 
 
 def timestamp_error(given: object) -> str:
@@ -30,7 +30,7 @@ def timestamp_error(given: object) -> str:
     try:
         moments.parse(str(given))
     except ValueError as error:
-        return f"{error}: {moments.CURE}."
+        return f"{error}: {moments.FIX}."
     return ""
 
 

@@ -44,7 +44,7 @@ groups:
             rate(app_requests_total{part_of="holdfast", job="service", status=~"no_quorum|outcome_unknown|unavailable|internal"}[30s])
           )
 
-  # The five alerts of the operator's guide, with its thresholds.
+  # Symptoms that clients notice.
   - name: guide
     rules:
       # Half-open counts as open. Otherwise the trial call every two seconds would reset `for`.

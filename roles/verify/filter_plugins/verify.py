@@ -137,7 +137,7 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
         return []
     site = item("Backups survive the loss of a region", backups["risk"] if backups["lost"] else "", backups["risk"] or backups["server"])
     if "obstacle" in backups:
-        problem = "{cause}: {cure}".format(**backups["obstacle"])
+        problem = "{cause}: {fix}".format(**backups["obstacle"])
     elif "digest" not in backups:
         return [site]
     elif listed["rc"] != 0:

@@ -159,11 +159,11 @@ def stub_holdfast(tmp_path, script):
 )
 def test_a_failure_to_generate_metrics_warns_and_publishes_nothing(tmp_path, monkeypatch, script, expected):
     monkeypatch.setattr(DRILL, "SOURCE", DRILL.SOURCE)
-    monkeypatch.setattr(DRILL, "MADE_SECONDS", 0.5 if "sleep" in script else 60)
+    monkeypatch.setattr(DRILL, "COMMAND_SECONDS", 0.5 if "sleep" in script else 60)
     stub_holdfast(tmp_path, script)
     warned, published = [], []
-    DRILL.bring_metrics(tmp_path, ["one"], lambda text: published.append(text) or [], warned.append)
-    DRILL.make_pages(tmp_path, warned.append)
+    DRILL.publish_metrics(tmp_path, ["one"], lambda text: published.append(text) or [], warned.append)
+    DRILL.write_reports(tmp_path, warned.append)
     assert expected in warned[0] and "metrics on one" in warned[1] and published == []
     assert [warning.split(":")[0] for warning in warned[2:]] == ["holdfast evidence report", "holdfast evidence index"]
 

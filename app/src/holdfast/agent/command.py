@@ -19,7 +19,7 @@ from typing import Any
 
 from .. import ticks
 from ..nodes.guard import MEMBER
-from ..nodes.look import PendingPoll, RegionNodes
+from ..nodes.poll import PendingPoll, RegionNodes
 from ..nodes.status import Status, Statuses, majority, serving_epoch, with_last_heartbeat
 from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View

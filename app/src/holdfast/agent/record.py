@@ -9,7 +9,7 @@ from typing import Any
 
 from ..evidence import drill, files
 from ..evidence.drill_page import drill_page
-from ..evidence.judge import evaluate, updated
+from ..evidence.evaluation import evaluate, updated
 from ..probe.records import stamp
 from ..region.detection import NO_LEASE
 from ..region.lease import DRILL, Record

@@ -18,7 +18,7 @@ from typing import Any
 from .. import ticks
 from ..nodes.command import Answer
 from ..nodes.links import Links, drive
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..region import lease
 from ..region.command import MOVE_WITHIN_MS, Exit, RegionCommand
 from ..region.serving import RegionRefused

@@ -117,7 +117,7 @@ def _collect(arguments: argparse.Namespace) -> int:
         node=backup.node,
         set=path.name,
         line=backup.listing[0],
-        moment=moments.shown(backup.moment),
+        moment=moments.format_time(backup.moment),
         keys=backup.facts["keys"],
         commands=backup.facts["commands"],
         bytes=sum(p.bytes for p in backup.pieces),
@@ -137,7 +137,7 @@ def _collect(arguments: argparse.Namespace) -> int:
             cure="keep `holdfast backup watch` running: an AOF rewrite between two backups can lose history",
         )
     if backup.doubt:
-        span = [moments.shown(s) for s in backup.doubt]
+        span = [moments.format_time(s) for s in backup.doubt]
         _emit("BACKUP_DOUBT", between=span, cure="set aof-timestamp-enabled yes and check the host's clock (chronyc)")
     return Code.OK
 
@@ -160,12 +160,12 @@ def _list(arguments: argparse.Namespace) -> int:
         _emit(
             "BACKUP_SET",
             set=path.name,
-            moment=moments.shown(backup.moment),
+            moment=moments.format_time(backup.moment),
             keys=backup.facts["keys"],
             node=backup.node,
         )
     for first, last in backup_plan.spans(sets):
-        _emit("BACKUP_SPAN", first=moments.shown(first), last=moments.shown(last), seconds=last - first)
+        _emit("BACKUP_SPAN", first=moments.format_time(first), last=moments.format_time(last), seconds=last - first)
     return Code.OK
 
 
@@ -209,7 +209,7 @@ def _target_time(text: str, sets: list[backup_sets.Set]) -> int | None:
     try:
         to = None if text == "newest" else moments.parse(text)
     except ValueError as error:
-        raise Refused(str(error), moments.CURE, Code.USAGE) from None
+        raise Refused(str(error), moments.FIX, Code.USAGE) from None
     if to is not None and to > time.time():
         raise Refused(f"{text} is in the future", f"choose a time in {backup_plan.windows(sets)}, or newest")
     return to
@@ -259,7 +259,7 @@ def _verify(arguments: argparse.Namespace) -> int:
         raise Refused(f"{arguments.directory} was not restored", "run `holdfast backup restore` first")
     if not plan.matches(metadata):
         raise Refused(
-            f"{arguments.directory} was not restored to {moments.shown(plan.moment)}",
+            f"{arguments.directory} was not restored to {moments.format_time(plan.moment)}",
             f"give the time it was restored to (see {restore.METADATA_FILE} in that directory)",
         )
     verdict = verify.verify(arguments.store, sets, plan, arguments.directory)
@@ -315,7 +315,7 @@ def _extract(arguments: argparse.Namespace) -> int:
 def _emit_plan(name: str, plan: Plan, **more: Any) -> None:
     _emit(
         name,
-        moment=moments.shown(plan.moment),
+        moment=moments.format_time(plan.moment),
         line=plan.line,
         base=plan.base.name if plan.base else None,
         files=[{"incr": p.incr, "bytes": p.take} for p in plan.parts],

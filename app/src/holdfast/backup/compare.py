@@ -41,7 +41,7 @@ class ModeCounts:
     newest_ms: int = 0
 
     def as_json(self) -> dict[str, Any]:
-        newest = moments.shown(self.newest_ms / 1000) if self.newest_ms else None
+        newest = moments.format_time(self.newest_ms / 1000) if self.newest_ms else None
         counts = {"same": self.same, CHANGED: self.changed, GONE: self.gone, BACK: self.back}
         return counts | {"newest_write_undone": newest}
 

@@ -58,7 +58,7 @@ def _compare(arguments: Namespace, emit: Emit) -> int:
     access = make_access((target,), arguments.ca_file, arguments.token_file, arguments.timeout, arguments.resolver)
     client = Client(Url.parse(arguments.url), access.token, access.tls, access.lookup())
     current = asyncio.run(_read_all(EdgeStore(client, mode, arguments.timeout), [r["key"] for r in rows]))
-    started, out, differ = moments.shown(time.time()), LostFile(arguments.out), 0
+    started, out, differ = moments.format_time(time.time()), LostFile(arguments.out), 0
     locked = []
     try:
         for row, now in zip(rows, current, strict=True):
@@ -133,7 +133,7 @@ def _preview(content: Content, version: str, mode: str) -> dict[str, Any] | None
     """Summarize a key's content for display, or return None if the key does not exist."""
     if not version:
         return None
-    written = moments.shown(milliseconds(f"{mode}:".encode(), version) / 1000)
+    written = moments.format_time(milliseconds(f"{mode}:".encode(), version) / 1000)
     if content.value is None:
         return {"deleted": True, "written": written}
     if state := _state(content, mode):
@@ -145,7 +145,7 @@ def _preview(content: Content, version: str, mode: str) -> dict[str, Any] | None
         name: text if len(text) <= PREVIEW_CHARS else f"{text[:PREVIEW_CHARS]}... ({len(text)})",
         "written": written,
     }
-    return shown if content.expires_ms is None else shown | {"expires": moments.shown(content.expires_ms / 1000)}
+    return shown if content.expires_ms is None else shown | {"expires": moments.format_time(content.expires_ms / 1000)}
 
 
 async def _read_all(store: EdgeStore, keys: list[str]) -> list[Reply]:

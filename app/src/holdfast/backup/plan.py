@@ -228,7 +228,7 @@ def choose(
     for backup in sets:
         if backup.doubt and backup.doubt[0] < to <= backup.doubt[1]:
             raise Refused(
-                f"timestamps between {moments.shown(backup.doubt[0])} and {moments.shown(backup.doubt[1])} "
+                f"timestamps between {moments.format_time(backup.doubt[0])} and {moments.format_time(backup.doubt[1])} "
                 "are ambiguous: "
                 "the node's clock went backward, or it ran without aof-timestamp-enabled",
                 "choose a time outside that range",
@@ -241,7 +241,8 @@ def choose(
         if to > max(c.last for c in usable):
             where = "after the last restore point"
         raise Refused(
-            f"{moments.shown(to)} is {where} in the backups", f"choose a time in {_windows(usable)}, or collect again"
+            f"{moments.format_time(to)} is {where} in the backups",
+            f"choose a time in {_windows(usable)}, or collect again",
         )
     # Prefer the newest base, which has the least to replay, but avoid one created in the target second: it may hold
     # writes from that second.
@@ -271,7 +272,7 @@ def windows(sets: Sequence[Set]) -> str:
 
 
 def _windows(usable: Sequence[Chain]) -> str:
-    return ", ".join(f"{moments.shown(a)} to {moments.shown(b)}" for a, b in _spans(usable))
+    return ", ".join(f"{moments.format_time(a)} to {moments.format_time(b)}" for a, b in _spans(usable))
 
 
 def spans(sets: Sequence[Set]) -> list[tuple[float, float]]:

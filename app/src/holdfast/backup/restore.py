@@ -190,7 +190,7 @@ def _recovering_commands(incarnation: str, reason: str, moment: float | None = N
     guard = (scripts.GUARD, "state", RECOVERING, "incarnation", incarnation, "reason", reason)
     restored: tuple[str, ...] = ("HDEL", scripts.GUARD, "restored_to")
     if moment is not None:
-        restored = ("HSET", scripts.GUARD, "restored_to", moments.shown(moment))
+        restored = ("HSET", scripts.GUARD, "restored_to", moments.format_time(moment))
     unconfirm = _command("HDEL", scripts.GUARD, "confirmed")
     return _command("SELECT", "0") + _command("HSET", *guard) + _command(*restored) + unconfirm
 

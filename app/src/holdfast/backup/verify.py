@@ -67,13 +67,13 @@ def pick(sets: Sequence[Set], chain: str, at: float) -> Census:
     found = [c for c in (Census.of(s) for s in sets if s.listing[0] == chain) if c and c.ended <= at]
     if not found:
         raise Refused(
-            f"no census of this data directory finished before {moments.shown(at)}",
+            f"no census of this data directory finished before {moments.format_time(at)}",
             "run `holdfast backup collect --census` daily, and restore to a time after a census",
         )
     newest = max(found, key=lambda c: c.ended)
     if at - newest.ended > CENSUS_MAX_AGE_SEC:
         raise Refused(
-            f"the last census before {moments.shown(at)} is too old: it finished at {moments.shown(newest.ended)}",
+            f"the last census before {moments.format_time(at)} is too old: it finished at {moments.format_time(newest.ended)}",
             "take a census every day, and choose a time within a day after one",
         )
     return newest
@@ -155,7 +155,9 @@ def _compare_batch(
         elif now.version > was.version:  # versions have a fixed width, so text order is version order
             written = _milliseconds(now)
             if written >= before:
-                verdict.reject(was.key, f"was written at {moments.shown(written / 1000)}, after the restore point")
+                verdict.reject(
+                    was.key, f"was written at {moments.format_time(written / 1000)}, after the restore point"
+                )
             else:
                 verdict.younger += 1
         elif now.version < was.version:
@@ -182,7 +184,7 @@ def _check_guard(node: ScratchNode, plan: Plan, sentinel: str | None, verdict: V
     if sentinel and int(beat or 0) < int(sentinel):
         verdict.reject(b"", f"the heartbeat {_text(beat)} is older than the one recorded in the backup ({sentinel})")
     if beat and not plan.newest and int(beat) >= math.floor(plan.moment) * 1000:
-        verdict.reject(b"", f"the heartbeat is from {moments.shown(int(beat) / 1000)}, after the restore point")
+        verdict.reject(b"", f"the heartbeat is from {moments.format_time(int(beat) / 1000)}, after the restore point")
 
 
 def _text(value: Any) -> str:

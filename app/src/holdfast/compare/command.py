@@ -15,7 +15,7 @@ from typing import Any
 from .. import settings
 from ..errors import SettingsError
 from ..nodes.guard import membership_mismatch
-from ..nodes.look import RegionNodes, with_current_members
+from ..nodes.poll import RegionNodes, with_current_members
 from ..nodes.status import Statuses
 from ..region.scan import Reads
 from ..settings import NodeSettings

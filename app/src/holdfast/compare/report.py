@@ -9,7 +9,7 @@ from typing import Any
 
 from ..escaping import printable
 from ..kinds import is_tombstone, parse_leniently
-from ..moments import shown
+from ..moments import format_time
 from .classify import (
     AP,
     CLASSES,
@@ -178,8 +178,8 @@ def _describe(entry: Entry, mode: str) -> str:
     except ValueError:
         return "damaged"
     expires = parse_leniently(entry.kind).expires_ms
-    until = f", expires {shown(min(expires / 1000, LATEST_SEC))}" if expires else ""
-    return f"{'deleted' if is_tombstone(entry.kind) else 'written'} {shown(written)}{until}"
+    until = f", expires {format_time(min(expires / 1000, LATEST_SEC))}" if expires else ""
+    return f"{'deleted' if is_tombstone(entry.kind) else 'written'} {format_time(written)}{until}"
 
 
 def _versions(entry: Entry) -> dict[str, str]:

@@ -12,10 +12,10 @@ from pathlib import Path
 from ..errors import SettingsError
 from .drill import PAGE, PROBE, RECORD, BrokenRecord, load
 from .drill_page import drill_page
+from .evaluation import evaluate, updated
 from .files import replace
 from .history import Run, cross_checked, runs
 from .index_page import index_page
-from .judge import evaluate, updated
 from .measure import measure
 from .period import has_findings, summarize, utc_day
 from .period_page import findings, period_page

@@ -6,8 +6,8 @@ from typing import Any
 
 from .drill import LIMITS, Drill
 from .drill_tables import about, clients, facts, lock_and_counter, modes, phases, probe_details, repeat
+from .evaluation import NAMES, Evaluation, met
 from .formatting import count, day, duration
-from .judge import NAMES, Evaluation, met
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
 from .style import STYLE

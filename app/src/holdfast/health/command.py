@@ -23,8 +23,8 @@ from ..nodes.status import Status, other_name, with_last_heartbeat
 from ..settings import Address, NodeSettings
 from . import host, monitors
 from .deployment import Deployment
+from .diagnosis import RegionView, diagnose
 from .findings import Finding, deduplicate, detected
-from .judge import Side, judge
 from .outage import without_symptoms
 from .page import health_page
 from .probe import reach
@@ -95,7 +95,7 @@ def _merge_host_reports() -> Report:
 
 def _check_deployment(environ: Mapping[str, str]) -> Report:
     # Imported late: these need the Redis client, which a control machine that runs --combine-hosts lacks.
-    from ..nodes.look import RegionNodes, with_current_members
+    from ..nodes.poll import RegionNodes, with_current_members
     from ..region.auto import assess
     from ..region.command import POLL_TIMEOUT_SEC, instance_observations
     from ..region.witness import Witness
@@ -120,7 +120,7 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
             _side(config.region, here, config.nodes, probes[0], log_tails, not config.peers),
             _side(config.peer_region or other_name(config.region, there), there, config.peers, probes[1], {}),
         )
-        serves, findings = judge(*sides)
+        serves, findings = diagnose(*sides)
         alerts = _alerts(queries, monitoring)
         findings += host.instance(breakers.result(), here, config)
         notes = (*([host.failover(*assess(view.result(), here))] if config.witness else []), *alerts.notes)
@@ -139,9 +139,9 @@ def _side(
     futures: Mapping[str, Future[str]],
     log_tails: Mapping[str, str],
     single_region: bool = False,
-) -> Side:
+) -> RegionView:
     hosts, probes = {n: a.host for n, a in addresses.items()}, {n: f.result() for n, f in futures.items()}
-    return Side(name, nodes, hosts, probes, log_tails, single_region)
+    return RegionView(name, nodes, hosts, probes, log_tails, single_region)
 
 
 def _probe_nodes(

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from .judge import HERE, HOST_AT, PLAYBOOK
+from .diagnosis import HERE, HOST_AT, PLAYBOOK
 
 #: The fields of Deployment as JSON. On a host, the `holdfast` wrapper reads it from /etc/holdfast/deployment.json.
 VARIABLE = "HOLDFAST_DEPLOYMENT"

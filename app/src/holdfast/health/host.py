@@ -11,8 +11,8 @@ from typing import Any
 from ..nodes.guard import membership_mismatch
 from ..nodes.status import Status
 from ..settings import NodeSettings
+from .diagnosis import PLAYBOOK, ZONES, RegionView
 from .findings import Finding, detected
-from .judge import PLAYBOOK, ZONES, Side
 
 START = "env -C /opt/holdfast docker compose up --detach"
 SHOW_LOCK = "cat /etc/holdfast/runbook.lock"
@@ -58,7 +58,7 @@ def failover(state: str, reason: str) -> str:
     return f"Automatic failover is not armed ({state}): {reason}." if reason else "Automatic failover is armed."
 
 
-def lock(text: str, now: float, sides: Sequence[Side] = ()) -> Iterator[Finding]:
+def lock(text: str, now: float, sides: Sequence[RegionView] = ()) -> Iterator[Finding]:
     """Report a running runbook. ``text`` is the content of the runbook lock file, or '' if the lock is free."""
     if not text:
         return

@@ -9,7 +9,7 @@ import struct
 from ..addresses import Address
 from ..nodes.tls import client_context
 from ..settings import RedisAccess
-from .judge import HUNG, REFUSED, SILENT
+from .diagnosis import HUNG, REFUSED, SILENT
 
 #: The timeout for each step: connect, TLS handshake and reply.
 STEP_SEC = 1.0

@@ -10,9 +10,9 @@ from typing import Any
 
 from ..escaping import printable
 from ..evidence.formatting import duration
+from .diagnosis import HERE
 from .findings import CRITICAL, Finding, deduplicate, detected
 from .host import differing_versions, image_of
-from .judge import HERE
 from .outage import without_symptoms
 
 #: Exit codes.

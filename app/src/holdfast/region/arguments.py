@@ -123,9 +123,9 @@ def _add_replay(replay: ArgumentParser) -> None:
 def _restore_time(text: str) -> str:
     """Normalize a time to the form that the guards of restored nodes store."""
     try:
-        return text if text == "newest" else moments.shown(moments.parse(text))
+        return text if text == "newest" else moments.format_time(moments.parse(text))
     except ValueError as error:
-        raise ArgumentTypeError(f"{error}. Fix: {moments.CURE}") from None
+        raise ArgumentTypeError(f"{error}. Fix: {moments.FIX}") from None
 
 
 def _seconds(text: str) -> float:

@@ -7,7 +7,7 @@ import sys
 import time
 from typing import Any
 
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.switch import parse
 from ..settings import NodeSettings
 from . import auto, lease

@@ -21,7 +21,7 @@ from typing import Any
 from ..errors import SettingsError
 from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, membership_mismatch
 from ..nodes.links import drive
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.status import Status, Statuses, other_name, superseded_by, with_last_heartbeat
 from ..repair.plan import Stopped
 from ..settings import NodeSettings

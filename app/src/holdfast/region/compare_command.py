@@ -16,7 +16,7 @@ from typing import Any
 
 from .. import kinds
 from ..errors import SettingsError
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.status import Statuses
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit

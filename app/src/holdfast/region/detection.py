@@ -101,7 +101,7 @@ def unreported_lease(witness: Clients, replicas: Collection[Clients]) -> bool:
     """Whether a worker may hold a lease despite the report, because workers of release 76714929 never delete it.
 
     Such workers appear as clients of the servers that grant leases: their last command is HGET on the witness, and
-    HMGET on a replica. The polls of later releases end with another command (nodes/look.py).
+    HMGET on a replica. The polls of later releases end with another command (nodes/poll.py).
     """
 
     def polled(clients: Clients, command: str) -> bool:

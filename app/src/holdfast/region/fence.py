@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from ..nodes.guard import FENCED
-from ..nodes.look import CHANGED, RESTARTED, RegionNodes
+from ..nodes.poll import CHANGED, RESTARTED, RegionNodes
 from ..nodes.status import Status, Statuses, majority
 from .serving import RegionRefused, fenced_at, to_fence
 from .switchover import revocable

@@ -22,7 +22,7 @@ from ..nodes.horizon import (
     checkpoint,
 )
 from ..nodes.links import Call
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.pool import Nodes
 from ..settings import Settings
 from ..telemetry.logs import LOG, event

@@ -323,4 +323,4 @@ def _describe_loss(mine: History, theirs: History, unseen: tuple[str, ...], lost
 
 
 def _format_time(milliseconds: int | None) -> str:
-    return moments.shown(milliseconds / 1000) if milliseconds else "an unknown time"
+    return moments.format_time(milliseconds / 1000) if milliseconds else "an unknown time"

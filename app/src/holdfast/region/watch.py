@@ -22,7 +22,7 @@ from .. import ticks
 from ..nodes import scripts
 from ..nodes.command import Answer, Outcome
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, REPLICA, VOTING
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.pool import Nodes
 from ..nodes.status import Status, served_by, superseded_by, with_last_heartbeat
 from ..settings import Settings

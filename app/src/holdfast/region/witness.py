@@ -10,7 +10,7 @@ from typing import Any
 from ..nodes import scripts
 from ..nodes.command import Answer, Outcome
 from ..nodes.links import Gathering, Links, drive
-from ..nodes.look import RegionNodes, list_clients
+from ..nodes.poll import RegionNodes, list_clients
 from ..settings import NodeSettings
 from .auto import REPORT_STALE_MS, Report, View
 from .lease import Action, R, Record, SetSwitch, Sleep, Step, Steps, Swap

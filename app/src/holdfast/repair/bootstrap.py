@@ -23,7 +23,7 @@ from ..nodes import scripts
 from ..nodes.command import Answer, Failed
 from ..nodes.guard import MEMBER, RECOVERING, Guard, membership_mismatch, recorded, recorded_by
 from ..nodes.links import Links
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.status import hidden, majority
 from ..settings import NodeSettings
 

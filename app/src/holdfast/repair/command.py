@@ -15,7 +15,7 @@ from typing import Any
 
 from ..escaping import printable
 from ..nodes.guard import Guard
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..nodes.status import Status, hidden, superseded_by
 from ..settings import NodeSettings
 from .driver import RepairNodes

@@ -13,13 +13,13 @@ from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from ..health.diagnosis import RegionView
 from ..health.host import rows
-from ..health.judge import Side
 from ..nodes import scripts
 from ..nodes.command import Failed, Outcome, plain_command
 from ..nodes.link import NodeLink
 from ..nodes.links import Links
-from ..nodes.look import RegionNodes
+from ..nodes.poll import RegionNodes
 from ..settings import Address, NodeSettings
 from . import readings
 from .figures import READY, RUNS, STOPPED, VOTES, HostSample, Metrics, summarize_times
@@ -50,7 +50,7 @@ def measure_host(
         after = dict(zip(replicas, pool.map(_metrics, replicas.values()), strict=True))
         seen_by_edge, ready = readings.edge(_metrics(edge) if edge else "")
         took = time.monotonic() - started
-    side = Side(
+    side = RegionView(
         node_settings.region,
         statuses,
         {n: a.host for n, a in node_settings.nodes.items()},

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from ..health.judge import ZONES
+from ..health.diagnosis import ZONES
 from ..nodes.status import majority
 from .figures import READY, STOPPED, VOTES, HostSample
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
+from .diagnosis import diagnose, slowest
 from .figures import Component, HostSample
-from .judge import diagnose, slowest
 
 HEAD = ("", "kind", "component", "measured", "")
 

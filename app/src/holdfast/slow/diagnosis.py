@@ -6,7 +6,7 @@ import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ..health.judge import PLAYBOOK
+from ..health.diagnosis import PLAYBOOK
 from .figures import AP, CLIENT, CP, DISK, EDGE, HERE, LIMIT_MS, NETWORK, NODE, PROCESSOR, Component, ms
 
 #: A component is slow if it exceeds its peers by both the factor and the margin.

@@ -40,7 +40,7 @@ _STARTUP_FAILURES = (
 
 
 @dataclass(frozen=True, slots=True)
-class Side:
+class RegionView:
     """One region as seen from this host.
 
     ``name``: '' if it is not configured. ``hosts``: node -> address.
@@ -93,7 +93,7 @@ class Side:
         return f"on {self.hosts[node]}: "
 
 
-def judge(here: Side, there: Side) -> tuple[str, list[Finding]]:
+def diagnose(here: RegionView, there: RegionView) -> tuple[str, list[Finding]]:
     """Return a description of the active region, and the findings. With one region, ``there`` has no nodes."""
     serving = [side for side in (here, there) if side.epoch]
     if len(serving) == 2:
@@ -111,7 +111,7 @@ def judge(here: Side, there: Side) -> tuple[str, list[Finding]]:
     return text, [*_quorum(side, usable, lost), *lost, *_standby(side, other)]
 
 
-def _split_brain(here: Side, there: Side) -> list[Finding]:
+def _split_brain(here: RegionView, there: RegionView) -> list[Finding]:
     next_epoch = max(here.epoch, there.epoch) + 1
     if here.epoch == there.epoch:
         return [_same_epoch(here, there, here.epoch)]
@@ -121,7 +121,7 @@ def _split_brain(here: Side, there: Side) -> list[Finding]:
     return [detected("TwoRegionsServe", summary, fix)]
 
 
-def _same_epoch(here: Side, there: Side, epoch: int) -> Finding:
+def _same_epoch(here: RegionView, there: RegionView, epoch: int) -> Finding:
     summary = (
         f"Split brain: {here} and {there} were both active at epoch {epoch}. "
         "Choose the region whose data to keep; the dry run shows what each one holds."
@@ -129,7 +129,7 @@ def _same_epoch(here: Side, there: Side, epoch: int) -> Finding:
     return detected("TwoRegionsAtOneEpoch", summary, DRY_RUN.format("open_region", "<that region>"), epoch=str(epoch))
 
 
-def _no_active_region(here: Side, there: Side) -> Iterator[Finding]:
+def _no_active_region(here: RegionView, there: RegionView) -> Iterator[Finding]:
     newer, older = sorted((history(s.name, s.nodes) for s in (here, there)), key=lambda one: one.order, reverse=True)
     reason, text = why_closed(newer, older)
     if reason == TWO_REGIONS:
@@ -158,7 +158,7 @@ def _no_active_region(here: Side, there: Side) -> Iterator[Finding]:
         yield detected("NoRegionServes", "Every node is fenced or a replica.", "holdfast region status")
 
 
-def _region_unreachable(side: Side, other: Side, runbook: str) -> Finding:
+def _region_unreachable(side: RegionView, other: RegionView, runbook: str) -> Finding:
     """Report an unreachable region while none is active. Suggest ``runbook`` to activate ``other`` if that is up."""
     summary = f"No node in {side} is reachable from here: a region outage or a network partition."
     if other.nodes and not other.silent:
@@ -169,7 +169,7 @@ def _region_unreachable(side: Side, other: Side, runbook: str) -> Finding:
     return detected("RegionUnseen", f"{summary} No other region can take over.", fix.next, region=side.name)
 
 
-def _standby_lost(serving: Side, lost: Side) -> Finding:
+def _standby_lost(serving: RegionView, lost: RegionView) -> Finding:
     """Replicas resume by themselves; a region that served before a failover needs dr_follow.yml."""
     summary = f"{lost} is unreachable, so there is no standby. {serving} is the active region: do not fail over."
     follow = DRY_RUN.format("dr_follow", lost.name or "<the other region>")
@@ -182,7 +182,7 @@ def _standby_lost(serving: Side, lost: Side) -> Finding:
     return replace(finding, severity=WARNING, notice=CODES["RegionUnseen"][-1])
 
 
-def _quorum(side: Side, usable: list[str], lost: list[Finding]) -> Iterator[Finding]:
+def _quorum(side: RegionView, usable: list[str], lost: list[Finding]) -> Iterator[Finding]:
     """Report a quorum that is lost or at risk, with the fix for the first ``lost`` node."""
     needed, count = majority(len(side.nodes)), len(side.nodes)
     if len(usable) < needed:
@@ -193,7 +193,7 @@ def _quorum(side: Side, usable: list[str], lost: list[Finding]) -> Iterator[Find
         yield detected("QuorumAtRisk", summary, lost[0].next, region=side.name)
 
 
-def _active_node_findings(side: Side) -> Iterator[Finding]:
+def _active_node_findings(side: RegionView) -> Iterator[Finding]:
     voters = side.voters()
     for node, status in side.nodes.items():
         if not status.reachable:
@@ -207,12 +207,12 @@ def _active_node_findings(side: Side) -> Iterator[Finding]:
             )
 
 
-def _down(side: Side) -> Iterator[Finding]:
+def _down(side: RegionView) -> Iterator[Finding]:
     if not side.unseen:
         yield from (_unreachable(side, node) for node, status in side.nodes.items() if not status.reachable)
 
 
-def _unreachable(side: Side, node: str) -> Finding:
+def _unreachable(side: RegionView, node: str) -> Finding:
     """Diagnose an unreachable node from its log, the poll's error and the connection probe."""
     reason, probe = side.nodes[node].reason, side.probes.get(node, "")
     on_host = side.on(node)
@@ -238,7 +238,7 @@ def _unreachable(side: Side, node: str) -> Finding:
     return detected("NodeDown", f"{node} in {side} {cause}.", fix, region=side.name, node=node)
 
 
-def _rejects_writes(side: Side, node: str) -> Finding:
+def _rejects_writes(side: RegionView, node: str) -> Finding:
     fault = side.nodes[node].fault
     if "memory" in fault:
         code = "NodeMemoryNearlyFull"
@@ -248,7 +248,7 @@ def _rejects_writes(side: Side, node: str) -> Finding:
     return detected(code, f"{node} in {side} rejects writes: {fault}.", fix, region=side.name, node=node)
 
 
-def _not_voting_reason(side: Side, node: str) -> tuple[str, str]:
+def _not_voting_reason(side: RegionView, node: str) -> tuple[str, str]:
     """Return why a reachable node cannot vote, and the fix."""
     status, repair = side.nodes[node], f"holdfast repair {node}"
     guard = status.guard
@@ -273,7 +273,7 @@ def _is_replicating(status: Status) -> bool:
     return status.reachable and status.role == "replica" and status.link == "up"
 
 
-def _standby(side: Side, other: Side) -> Iterator[Finding]:
+def _standby(side: RegionView, other: RegionView) -> Iterator[Finding]:
     if other.unseen:
         yield _standby_lost(side, other)
         return
