@@ -13,7 +13,7 @@
 #   dns_failover_epoch=<number>    only when a name server asks for it, because DNS already holds a higher epoch
 #   confirm=<region>               skip the prompt
 #   drill=true                     measure RTO and RPO, if the inventory allows drills; inject fault=power|partition|link|none
-#   by=itself                      in a drill with a fault: leave the failover to the agents (docs/automatic-failover.md)
+#   by=agents                      in a drill with a fault: leave the failover to the agents (docs/automatic-failover.md)
 
 # A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
@@ -31,8 +31,8 @@
             say: "to is '{{ to | default('') }}'. Name the region to promote: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ fault | default('none') in ['power', 'partition', 'link', 'none'] }}"
             say: "fault is '{{ fault | default('') }}'. Drills accept -e fault=power, partition, link or none."
-          - right: "{{ by is undefined or (by == 'itself' and drill | default(false) | bool and fault | default('none') != 'none') }}"
-            say: "by is '{{ by | default('') }}'. To drill automatic failover, give -e by=itself, -e drill=true and -e fault=power, partition or link."
+          - right: "{{ by is undefined or (by in ['agents', 'itself'] and drill | default(false) | bool and fault | default('none') != 'none') }}"
+            say: "by is '{{ by | default('') }}'. To drill automatic failover, give -e by=agents, -e drill=true and -e fault=power, partition or link."
           - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
             say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Give seconds or a duration, such as -e accept_data_loss=10m."
 

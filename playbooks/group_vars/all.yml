@@ -150,7 +150,7 @@ witness_host: "{{ groups.operations | first }}"
 witness_here: "{{ witness_wanted | bool and inventory_hostname == witness_host }}"
 witness_port: 6379
 docker_engine_compose_files: "{{ ['witness.yaml'] if witness_here else [] }}"
-failover_by_itself: "{{ by | default('') == 'itself' }}"
+failover_by_itself: "{{ by | default('') in ['agents', 'itself'] }}"
 evidence_allows_failover: "{{ failover_by_itself }}"
 
 # A host's open ports, certificates and services are the union over its groups. Each group's file in this directory defines its share.

@@ -44,7 +44,7 @@ def main(automatic: bool = False) -> int:
     runs: dict[str, Run] = {}
     try:
         with report.step(f"Cut power to {home} and fail over to {standby}") as step:
-            by = {"by": "itself"} if automatic else {}
+            by = {"by": "agents"} if automatic else {}
             run = runs["Failover"] = runbook(report, "dr_failover", standby, step.echo, fault="power", **by)
             expect(lab, standby, run)
             step.note = run.record["verdict"]

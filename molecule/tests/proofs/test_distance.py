@@ -90,7 +90,7 @@ def drill(lab, applications, name: str, to: str, follow_seconds: float, **option
 
 
 @pytest.mark.parametrize("fault", ["power", "link"])
-@pytest.mark.parametrize("by", [{}, {"by": "itself"}], ids=["manual", "automatic"])
+@pytest.mark.parametrize("by", [{}, {"by": "agents"}], ids=["manual", "automatic"])
 def test_applications_follow_a_failover_and_the_switchover_back(lab, applications, fault, by):
     assert round_trip_ms(lab, "lab-dr1") >= ROUND_TRIP_MS
     switch = f"holdfast region auto {'on' if by else 'off'}"
