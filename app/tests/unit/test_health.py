@@ -30,7 +30,7 @@ WEST = {node: primary(node) for node in NAMES}
 EAST = {node: copy(node) for node in NAMES}
 
 
-def diagnose(
+def diagnose_west(
     west: dict[str, Status], east: dict[str, Status], log_tail: str = "", **probes: str
 ) -> tuple[str, dict[str, Finding]]:
     """Diagnose from the host of west's node a, whose log ends with ``log_tail``. Keys are "CODE" or "CODE node"."""
@@ -40,7 +40,7 @@ def diagnose(
 
 
 def test_a_healthy_deployment_has_no_findings() -> None:
-    assert diagnose(WEST, EAST) == ("west is active with 3 of 3 nodes; 3 of 3 standby replicas are connected", {})
+    assert diagnose_west(WEST, EAST) == ("west is active with 3 of 3 nodes; 3 of 3 standby replicas are connected", {})
     alone = {node: primary(node, confirmed=False) for node in NAMES}
     assert diagnose(RegionView("west", alone, HOSTS, alone=True), RegionView("", {}, {})) == (
         "west is active with 3 of 3 nodes",
@@ -59,7 +59,7 @@ def test_a_healthy_deployment_has_no_findings() -> None:
     ],
 )
 def test_the_fix_for_a_down_node_depends_on_the_cause(status: Status, broken: str, what: str, next: str) -> None:
-    summary, by_code = diagnose(WEST | {"a": status}, EAST, a=broken)
+    summary, by_code = diagnose_west(WEST | {"a": status}, EAST, a=broken)
     assert "2 of 3 nodes" in summary
     assert list(by_code) == ["QuorumAtRisk", "NodeDown a"]
     assert what in by_code["NodeDown a"].what
@@ -81,15 +81,17 @@ def test_the_fix_for_a_down_node_depends_on_the_cause(status: Status, broken: st
     ],
 )
 def test_a_startup_failure_is_diagnosed_from_the_node_log(message: str, what: str, next: str) -> None:
-    _summary, by_code = diagnose(WEST | {"a": AWAY}, EAST, message, a=REFUSED)
+    _summary, by_code = diagnose_west(WEST | {"a": AWAY}, EAST, message, a=REFUSED)
     assert list(by_code) == ["QuorumAtRisk", "NodeDiskWriteFailed a"]
     assert what in by_code["NodeDiskWriteFailed a"].what
     assert next in by_code["NodeDiskWriteFailed a"].next
-    assert list(diagnose(WEST | {"a": AWAY}, EAST, "# User requested shutdown...", a=REFUSED)[1])[1] == "NodeDown a"
+    assert (
+        list(diagnose_west(WEST | {"a": AWAY}, EAST, "# User requested shutdown...", a=REFUSED)[1])[1] == "NodeDown a"
+    )
 
 
 def test_the_diagnosis_from_the_host_of_a_node_takes_precedence() -> None:
-    other, here = (diagnose(WEST | {"a": AWAY}, EAST, text, a=REFUSED)[1] for text in ("", "Bad file format"))
+    other, here = (diagnose_west(WEST | {"a": AWAY}, EAST, text, a=REFUSED)[1] for text in ("", "Bad file format"))
     reports = {f"h{n}": Report("", tuple(f.values())) for n, f in enumerate((other, here))}
     by_code = {f.code: f for f in merge_reports(reports, Report("", ())).findings}
     assert list(by_code) == ["NodeDiskWriteFailed", "QuorumAtRisk"]
@@ -112,7 +114,7 @@ def test_the_diagnosis_from_the_host_of_a_node_takes_precedence() -> None:
     ],
 )
 def test_a_reachable_but_unusable_node_is_reported_with_a_fix(status: Status, code: str, next: str) -> None:
-    _summary, by_code = diagnose(WEST | {"a": status}, EAST)
+    _summary, by_code = diagnose_west(WEST | {"a": status}, EAST)
     assert list(by_code) == ["QuorumAtRisk", code]
     assert next in by_code[code].next
 
@@ -121,69 +123,71 @@ def test_a_node_behind_on_the_membership_epoch_is_reported_as_not_voting() -> No
     behind = primary("a")
     assert behind.guard
     ahead = {n: replace(s, guard=replace(s.guard, membership_epoch=2)) for n, s in WEST.items() if s.guard}
-    _summary, by_code = diagnose(ahead | {"a": behind}, EAST)
+    _summary, by_code = diagnose_west(ahead | {"a": behind}, EAST)
     assert "membership epoch 1" in by_code["NodeNotVoting a"].what
 
 
 def test_a_lost_quorum_suggests_the_fix_for_the_first_lost_node() -> None:
-    _summary, by_code = diagnose(WEST | {"b": AWAY, "c": primary("c", state=RECOVERING)}, EAST, b=REFUSED)
+    _summary, by_code = diagnose_west(WEST | {"b": AWAY, "c": primary("c", state=RECOVERING)}, EAST, b=REFUSED)
     assert by_code["QuorumLost"].severity == "critical"
     assert "docker start b" in by_code["QuorumLost"].next
 
 
 def test_a_split_brain_and_a_missing_standby_are_reported() -> None:
     promoted = {node: primary(node, "east", 2, PROMOTED) for node in NAMES}
-    summary, by_code = diagnose(WEST, promoted)
+    summary, by_code = diagnose_west(WEST, promoted)
     assert "both" in summary
     assert by_code["TwoRegionsServe"].next.startswith("on a host of west: holdfast region fence --epoch 3")
     twins = {node: primary(node, "east", 1, MEMBER) for node in NAMES}
-    assert list(diagnose(WEST, twins)[1]) == ["TwoRegionsAtOneEpoch"]
+    assert list(diagnose_west(WEST, twins)[1]) == ["TwoRegionsAtOneEpoch"]
     closed = {"state": FENCED, "fenced_from": MEMBER, "fenced_epoch": 1}
     both = [{node: primary(node, region, 2, **closed) for node in NAMES} for region in ("west", "east")]  # type: ignore[arg-type]
-    [closed] = diagnose(*both)[1].values()
+    [closed] = diagnose_west(*both)[1].values()
     assert closed.code == "TwoRegionsAtOneEpoch", "and after both have closed for that"
     assert DRY_RUN.format("open_region", "<that region>") in closed.next
     old = {node: primary(node, "east", 2, FENCED, fenced_from=MEMBER, fenced_epoch=1) for node in NAMES}
     after = {node: primary(node, "west", 2, PROMOTED) for node in NAMES}
-    by_code = diagnose(after, old)[1]
+    by_code = diagnose_west(after, old)[1]
     assert list(by_code) == ["NoStandby"]
     assert by_code["NoStandby"].next == DRY_RUN.format("dr_follow", "east")
 
 
 def test_without_an_active_region_the_matching_runbook_is_suggested() -> None:
     gone = dict.fromkeys(NAMES, AWAY)
-    summary, by_code = diagnose({node: copy(node, "east") for node in NAMES}, gone)
+    summary, by_code = diagnose_west({node: copy(node, "east") for node in NAMES}, gone)
     assert "no region" in summary
     assert list(by_code) == ["RegionUnseen"]
     assert by_code["RegionUnseen"].next == DRY_RUN.format("dr_failover", "west")
     started = {node: primary(node, confirmed=False) for node in NAMES}
     for there in (EAST, gone):
-        [finding] = [f for f in diagnose(started, there)[1].values() if f.code != "NodeDown"]
+        [finding] = [f for f in diagnose_west(started, there)[1].values() if f.code != "NodeDown"]
         assert finding.code == "NoRegionServes"
         assert ", ".join(NAMES) in finding.what
         assert finding.next == DRY_RUN.format("open_region", "west")
     closed = {n: primary(n, epoch=2, state=FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
     for there in (EAST, WEST):  # attached and detached replicas
-        summary, by_code = diagnose(closed, there)
+        summary, by_code = diagnose_west(closed, there)
         assert [(f.code, f.next) for f in by_code.values()] == [
             ("NoRegionServes", DRY_RUN.format("open_region", "west"))
         ]
     [alone] = diagnose(RegionView("west", closed, HOSTS, alone=True), RegionView("", {}, {}))[1]
     assert alone.next == DRY_RUN.format("open_region", "west")
-    _summary, by_code = diagnose(closed, gone)
+    _summary, by_code = diagnose_west(closed, gone)
     assert list(by_code) == ["RegionUnseen"], "it may serve"
     assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), "it has no replica to promote"
     begun = {**EAST, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)}
-    assert diagnose(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
-    assert list(diagnose(WEST, gone)[1]) == ["RegionUnseen"], (
+    assert diagnose_west(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
+    assert list(diagnose_west(WEST, gone)[1]) == ["RegionUnseen"], (
         "a standby that is lost is one finding, not one for each node"
     )
 
 
 def test_a_disconnected_replica_is_reported_unless_its_primary_is_down() -> None:
     late = replace(copy("a"), link="down", heartbeat_ms=1_000, clock_ms=43_000)
-    assert not diagnose(WEST | {"a": AWAY}, EAST | {"a": late})[1].keys() & {"StandbyBehind a"}, "its primary is down"
-    summary, by_code = diagnose(WEST, EAST | {"a": late, "b": AWAY})
+    assert not diagnose_west(WEST | {"a": AWAY}, EAST | {"a": late})[1].keys() & {"StandbyBehind a"}, (
+        "its primary is down"
+    )
+    summary, by_code = diagnose_west(WEST, EAST | {"a": late, "b": AWAY})
     assert "1 of 3" in summary
     assert list(by_code) == ["StandbyBehind a", "NodeDown b"]
     assert "42 s behind" in by_code["StandbyBehind a"].what
@@ -397,8 +401,8 @@ def test_untrusted_text_cannot_control_the_terminal() -> None:
 def test_placeholders_in_commands_are_filled_in_from_the_deployment() -> None:
     known = {"command": "deploy <playbook> -i 'a\\1 b'", "host": "w1", "names": {"192.0.2.1": "w2"}}
     complete = Deployment.load({VARIABLE: json.dumps(known)}).complete
-    here = diagnose(WEST | {"a": AWAY}, EAST, "Bad file format")[1]["NodeDiskWriteFailed a"].next
-    there = diagnose(WEST | {"a": copy("a")}, EAST)[1]["NodeNotVoting a"].next
+    here = diagnose_west(WEST | {"a": AWAY}, EAST, "Bad file format")[1]["NodeDiskWriteFailed a"].next
+    there = diagnose_west(WEST | {"a": copy("a")}, EAST)[1]["NodeNotVoting a"].next
     for command, name in ((here, "w1"), (there, "w2")):
         assert complete(command).startswith(f"deploy runbooks/restore_node.yml -i 'a\\1 b' -e host={name} ")
     assert {Deployment.load({VARIABLE: damaged}).complete(here) for damaged in ("", "{", "[]", "{}")} == {here}

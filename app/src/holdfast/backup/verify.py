@@ -73,7 +73,8 @@ def pick(sets: Sequence[Set], chain: str, at: float) -> Census:
     newest = max(found, key=lambda c: c.ended)
     if at - newest.ended > CENSUS_MAX_AGE_SEC:
         raise Refused(
-            f"the last census before {moments.format_time(at)} is too old: it finished at {moments.format_time(newest.ended)}",
+            f"the last census before {moments.format_time(at)} is too old: "
+            f"it finished at {moments.format_time(newest.ended)}",
             "take a census every day, and choose a time within a day after one",
         )
     return newest
