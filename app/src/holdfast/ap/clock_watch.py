@@ -18,7 +18,10 @@ from . import clocks
 
 
 class ClockWatch:
-    """``notify(event name, fields)`` receives CLOCK_BAD and CLOCK_GOOD for the audit log."""
+    """Tracks each node's clock offset.
+
+    ``notify(event name, fields)`` receives CLOCK_BAD and CLOCK_GOOD for the audit log.
+    """
 
     def __init__(
         self, nodes: Nodes, timeout_sec: float, drift_ms: int, notify: Callable[[str, dict[str, Any]], None]

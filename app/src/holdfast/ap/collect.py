@@ -7,8 +7,9 @@ runs on *all* N configured nodes. Each step completes before the next starts, an
 1. Look: each node atomically reports that it holds exactly t, that no entry of the key is parked, that t is older than
    the grace period by its own clock, and the last sequence number of its outbox (its head).
 2. Wait until every node has applied every other node's outbox up to the head from step 1.
-3. Mark: every node raises its mark to the batch's, which is above every mark seen, and its HLC to at least t. From then
-   on it rejects any page of a bulk copy (full merge, repair or anti-entropy) requested under an older mark.
+3. Mark: the batch gets a number, its *mark*, above every mark seen. Every node records that mark, and raises its hybrid
+   logical clock (HLC) to at least t. From then on it rejects any page of a bulk copy (full merge, repair or
+   anti-entropy) requested under an older mark.
 4. Drop: every node removes the key if it still holds exactly t, so a newer write survives.
 
 Nodes are never timed out: while one is unreachable, nothing is collected, however old the tombstone is.
@@ -37,13 +38,15 @@ most one of two batches with the same mark passes step 3. A delayed drop removes
 Nodes drop at different times. If a drop is lost, the nodes without t are sent it again, and all collect it later.
 Digests omit tombstones that may have been collected (ap/divergence.py). Clocks and the grace period affect only timing.
 
-A value that has expired by every node's clock goes the same way, as the argument uses only its version. It is never
-turned into a tombstone: that would be a second content under t, and under a new version it could beat a renewal.
-It need not wait for the grace if its version is below the horizon (nodes/horizon.py).
+A value that has expired by every node's clock is collected in the same way, since the proof uses only its version. It
+is never turned into a tombstone: under version t, one version would have two contents, and under a new version the
+tombstone could overwrite a renewal. It need not wait for the grace period if its version is below the horizon
+(nodes/horizon.py).
 
-Replicas or backups from just before a batch have a mark below its ``done``, and after a promotion they would be refused
-until repaired. For a batch below the horizon that is needless: data marked after the horizon's checkpoint has all its
-versions. Step 4 notes that time as ``safe``, and a promotion lowers ``done`` to it (nodes/lua/region_move.lua).
+Replicas or backups from just before a batch have a mark below its ``done``, so after a promotion they would be refused
+until repaired. That is unnecessary for a batch below the horizon: any copy marked after the horizon's checkpoint has
+received all of the batch's versions. Step 4 records that time as ``safe``, and a promotion lowers ``done`` to it
+(nodes/lua/region_move.lua).
 """
 
 from __future__ import annotations
@@ -58,7 +61,7 @@ from ..nodes.horizon import CLOSED, Checkpoint
 from ..versions import Version, hlc_of
 from .positions import Position
 
-#: How often step 2 polls the positions before it postpones the batch, and the pause before each poll.
+#: How many times step 2 polls the replication positions before it postpones the batch, and the pause before each poll.
 MAX_POLLS, POLL_PAUSE_SEC = 12, 0.15
 
 
@@ -144,7 +147,10 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Drop:
-    """``safe``: data with at least this mark holds no older version of these keys."""
+    """Step 4: remove the keys that still have exactly the versions in ``rows``.
+
+    A replica or backup whose mark is at least ``safe`` holds no older version of these keys.
+    """
 
     guard: Guard
     mark: int

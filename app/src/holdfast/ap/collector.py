@@ -101,7 +101,7 @@ class ApTombstoneCollector:
     def _lead(self) -> bool:
         """Acquire or renew the collector lease.
 
-        This fails while its node is down, when nothing can be collected anyway.
+        This fails while the node that stores the lease is down, but nothing can be collected then anyway.
         """
         if self._leading and time.monotonic() - self._renewed_at < LEASE_MS / 3000:
             return True
@@ -198,7 +198,11 @@ class ApTombstoneCollector:
 def prepare_merge(
     call: Callable[[str, scripts.Script, list[Any], list[Any]], list[Any]], local: str, origin: str
 ) -> tuple[int, str]:
-    """Prepare a full merge of ``origin``. Return the local mark to apply its pages under, and a refusal or ''."""
+    """Check that ``origin`` may be fully merged into ``local``.
+
+    Return the local node's collection mark, to be sent with each page, and an error message ('' if the merge may
+    proceed).
+    """
     ours, theirs = (
         Marks.parse(call(n, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:]) for n in (local, origin)
     )

@@ -72,7 +72,7 @@ class Missing:
 
 
 def entry_hash(key: bytes, version: bytes, kind: bytes, value: bytes) -> int:
-    """What lua/ap_digest.lua computes for an entry."""
+    """Hash an entry. Must match nodes/lua/ap_digest.lua."""
     sha1 = hashlib.sha1(b"\n".join((key, version, kind, value)), usedforsecurity=False).hexdigest()
     return int(sha1[:HASH_HEX], 16)
 
@@ -114,7 +114,7 @@ class DigestBuilder:
 
 
 def cutoff_ms(cycle: int, period_ms: int, lag_ms: int = LAG_MS) -> int:
-    """The youngest version, in ms since the epoch, that the cycle's digests cover."""
+    """The time of the newest version that the cycle's digests cover, in Unix milliseconds."""
     return cycle * period_ms - lag_ms
 
 

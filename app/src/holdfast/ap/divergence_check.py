@@ -26,7 +26,8 @@ from .divergence import Digest
 from .merging import MergeAborted, Merger
 from .positions import Position, parse_peers
 
-#: The pause after a page, which costs Redis about a millisecond. Fixed, so that a busy machine does not slow the scan.
+#: The pause between pages, each of which costs Redis about a millisecond. The pause does not grow with a page's
+#: duration, so that a busy machine does not slow the scan further.
 REST_SEC = 0.005
 KEEP_CYCLES = 8
 
@@ -77,7 +78,10 @@ class DivergenceCheck:
             idle_sec = self._round() if held.is_set() else 0.0
 
     def _round(self) -> float:
-        """Returns the seconds until the next cycle if this one has been compared with every node, otherwise 0."""
+        """Build a digest if one is due, and compare it with the other nodes' digests.
+
+        Return the seconds until the next cycle, or 0 if some comparison is still outstanding.
+        """
         started = time.monotonic()
         try:
             guard, now, positions = self._read_status()
@@ -183,7 +187,8 @@ class DivergenceCheck:
         """Scan ``node``, pausing between pages. Raises MergeAborted if it restarts or its guard changes."""
         youngest = f"{max(0, divergence.cutoff_ms(cycle, self._period_ms, self._lag)):012x}"
         collected = f"{max(0, divergence.collected_ms(cycle, self._period_ms, self._grace_ms)):012x}"
-        # While nothing is collected early, expired values stay in the digest, as they do in older replicators'.
+        # While early collection is off, keep expired values in the digest for the whole tombstone grace period, so that
+        # it matches the digests of older replicators.
         grace_ms = self._grace_ms if self._horizon(guard.region_epoch) == CLOSED else self._expiry_grace_ms
         ended = divergence.ended_ms(cycle, self._period_ms, grace_ms)
         expired = f"{max(0, divergence.collected_ms(cycle, self._period_ms, grace_ms)):012x}"

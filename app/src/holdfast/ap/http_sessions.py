@@ -23,7 +23,10 @@ Headers = list[tuple[str, str]]
 
 
 class HttpSessions:
-    """``secret_keys``: the first one signs, all are accepted."""
+    """Adds session tokens and cookies to AP reads and writes.
+
+    The first of ``secret_keys`` signs them, and all keys are accepted for verification.
+    """
 
     def __init__(self, ap: ApService, secret_keys: tuple[str, ...], ttl_sec: int) -> None:
         self._ap, self._ttl = ap, ttl_sec

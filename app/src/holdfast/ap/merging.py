@@ -49,7 +49,7 @@ class Merger:
         """
         merged, start, chunk = 0, 0, 8
         while start < len(keys):
-            # Read the marks for each batch: while keys keep expiring, they change about once a second.
+            # Reread the collection marks for each batch. While keys keep expiring, marks change about once a second.
             mine, theirs = self._marks(target), self._marks(source)
             if theirs.before(mine):
                 raise MergeAborted(

@@ -14,7 +14,7 @@ from ..nodes.link import NodeLink
 from ..nodes.links import TIMED_OUT
 from ..settings import Settings
 
-#: How long one XREAD blocks. It spans many of the puller's waits, which then need no new command.
+#: How long one XREAD blocks. Much longer than one call of ``wait``, so that many calls share one command.
 BLOCK_SEC = 5
 #: Redis times out a blocked command at its next timer tick, up to a second late.
 LATE_SEC = 1.0
@@ -23,7 +23,10 @@ BACKOFF_SEC = 5.0
 
 
 class OutboxWatch:
-    """Uses a dedicated connection, because XREAD blocks it. Only ``stop`` may be called from another thread."""
+    """Waits for new entries in one node's outbox.
+
+    Uses a dedicated connection, because XREAD blocks it. Only ``stop`` may be called from another thread.
+    """
 
     def __init__(self, origin: str, settings: Settings) -> None:
         self._timeout = settings.network_timeout_sec

@@ -63,7 +63,7 @@ def staleness(node: str, nodes: Iterable[str], peers: Mapping[str, Position], no
 
 
 def worst(lags: Mapping[str, int | None]) -> int | None:
-    """The largest lag, unknown if any is; 0 only when there is no other node."""
+    """Return the largest lag, None if any lag is unknown, or 0 if there is no other node."""
     known = [lag for lag in lags.values() if lag is not None]
     return max(known, default=0) if len(known) == len(lags) else None
 
@@ -112,7 +112,7 @@ def next_action(cursor: Position | None, incarnation: str, head: int, sequences:
 
 
 def dense(sequences: Sequence[int]) -> Sequence[int]:
-    """Convert ascending ``sequences`` to the form that ``between`` returns."""
+    """Represent ascending ``sequences`` as a range, or as (first, last) if they have gaps."""
     return between(sequences[0], sequences[-1], len(sequences)) if sequences else range(0)
 
 

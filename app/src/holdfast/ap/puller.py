@@ -28,7 +28,7 @@ from .positions import Next, Position, between, next_action, raw_position
 
 #: How often an idle origin's position is written, so that the staleness of its data stays known.
 BEAT_MS = 500
-#: A node's clock is assumed to run at least this fast, relative to ours. chrony slews by at most a twelfth.
+#: The slowest assumed rate of a node's clock, relative to this process's clock. chrony slews by at most 1/12.
 MIN_CLOCK_RATE = 0.9
 BATCH_ENTRIES = 500
 BATCH_BYTES = 4 * 1024 * 1024
@@ -63,7 +63,11 @@ class _Local:
 
 @dataclass(frozen=True, slots=True)
 class _Pulled:
-    """The result of a pull. ``asked_ms``: the local node's clock before it; ``head`` covers all earlier writes."""
+    """The result of a pull.
+
+    ``asked_ms`` is the local node's clock just before the pull. ``head`` is the origin's last sequence number, so it
+    covers every write that the origin made before that time.
+    """
 
     guard: Guard
     head: int
@@ -94,11 +98,11 @@ class Puller:
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
         self._nodes, self._counters, self._audit = nodes, counters, audit
         self._prefetch: _PendingPull | None = None
-        self._search_at = 0.0  # monotonic; see _search_for_deletes
+        self._search_at = 0.0  # the earliest monotonic time for the next _search_for_deletes
         self._mark = 0  # the local node's mark at the start of the full merge (ap/collect.py)
         #: The local state after the last round, cached so that not every round has to read it again.
         self._cached: _Local | None = None
-        self._beat_at = 0.0  # monotonic
+        self._beat_at = 0.0  # the monotonic time at which an idle origin's position is next written
         #: After a round that found nothing new: (sequence number, monotonic time). The next round can wait until the
         #: origin has a later entry or that time is reached.
         self.idle: tuple[int, float] | None = None

@@ -171,7 +171,10 @@ class ApService:
         )
 
     def page(self, prefix: str, after: str, limit: int, values: bool, admit: Admit | None = None) -> ApListing:
-        """One page of a listing, from the first node that answers and has a complete index. Raises like ``read``."""
+        """Return one page of a listing, from the first node that answers and has a complete index.
+
+        Raises the same errors as ``read``.
+        """
         deadline = time.monotonic() + self._timeout
         args = [*listing.bounds(prefix, after), limit, listing.PAGE_BYTES if values else 0]
         screen = partial(_screen_page, admit) if admit else None
@@ -199,20 +202,20 @@ class ApService:
         raise self._no_node_error(reasons)
 
     def not_ready(self) -> str | None:
-        """None if some member node answers, otherwise the reason's code."""
+        """Return None if some member node is reachable, and otherwise a code for the reason."""
         if any(self._nodes.answering(n) and self._nodes.guards.usable(n) for n in self._order):
             return None
         return self._nodes.guards.withheld() or (Fenced.code if self._is_fenced() else Unavailable.code)
 
     def lacks_room(self, full: Collection[str]) -> bool:
-        """Whether some member node answers, but only ``full`` ones do."""
+        """Whether at least one member is reachable, and all reachable members are in ``full``."""
         answering = [n for n in self._order if self._nodes.answering(n) and self._nodes.guards.usable(n)]
         return bool(answering) and all(n in full for n in answering)
 
     def _write(
         self, key: str, kind: str, value: bytes, session: Session, client_cookie: ClientCookie | None
     ) -> ApWritten:
-        """``kind``: as ap_write.lua takes it."""
+        """Try the nodes in turn until one accepts the write. ``kind`` is VALUE, TOMBSTONE or a TTL in ms."""
         deadline = time.monotonic() + self._timeout
         script = scripts.AP_DELETE if kind == TOMBSTONE else scripts.AP_WRITE
         maybe_stored = full = False
@@ -397,8 +400,11 @@ def _screen_page(admit: Admit, result: Result) -> Result:
 
 
 def _outlast(failure: Failed, until: float, latest_ms: int) -> str:
-    """Wait until a node can no longer execute an abandoned write. Returns an HLC above what its clock showed until
-    then, which matters if that clock is ahead of the next node's."""
+    """Wait until a node can no longer execute an abandoned write, and return a minimum HLC for the retry.
+
+    That HLC is above the write's deadline on the node's clock, so the retry wins even if the next node's clock is
+    behind.
+    """
     if failure.reason not in ("timeout", "reset"):  # an error reply: the node is done with the request
         return ZERO
     # A connection can break long before the deadline, with the request still on its way.

@@ -99,7 +99,7 @@ def home_of(identity: str) -> str:
 
 
 def find_cookie(header: str | None) -> str | None:
-    """The session's value in a Cookie header, None if there is none."""
+    """Extract the session cookie's value from a Cookie header, or return None if it is absent."""
     for part in (header or "").split(";"):
         name, equals, value = part.strip().partition("=")
         if equals and name == COOKIE:

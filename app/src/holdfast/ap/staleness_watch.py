@@ -16,7 +16,7 @@ from .positions import parse_peers, staleness
 
 
 class StalenessWatch:
-    """``poll`` polls ``node`` without blocking. The reported lag keeps growing between polls and while it is down.
+    """Tracks the replication lag of ``node``. The reported lag keeps growing between polls and while the node is down.
 
     An inactive region does not replicate, so it reports no lag.
     """
@@ -54,7 +54,7 @@ class StalenessWatch:
             return {n: None if lag is None or closed else lag + since for n, lag in self._lags.items()}
 
     def expose(self, metrics: Metrics) -> None:
-        """Register the series: the lag is NaN while unknown, never 0."""
+        """Register the metrics. An unknown lag is reported as NaN, never as 0."""
         metrics.per_node(
             "data_staleness_ms",
             "Time since this zone was last known to be caught up with the node; NaN if the region is not active.",

@@ -1,8 +1,8 @@
 """Conditional writes and expiry: CASPaxos (Rystsov, 2018) with tags as ballots, on top of cp/registers.py.
 
-Pure state machines. A ballot b asks a majority for its promise, takes the register h with the largest tag among them,
-and stores under b either a new value or h itself. Nodes store as they always do and only report their promise. The
-counting rule, for ballots and plain operations alike:
+Pure state machines. A ballot b asks a majority of nodes to promise b, takes the register h with the largest tag among
+their replies, and stores under b either a new value or h itself. A node does not enforce its promise on stores: it only
+reports the promise. The caller enforces it with this rule, for ballots and plain operations alike:
 
     A node's answer counts for tag s only if its promise is at most s.
 
@@ -22,8 +22,8 @@ One ballot decides several requests (cp/proposer.py). It applies their changes i
 they take effect together or not at all, and share one entry in the lineage: the ballot's tag, which is also the last
 write's version. The earlier writes get versions between h and the ballot, which nobody ever reads.
 
-Expiry is a conditional delete: a ballot takes h for a tombstone once every clock in its majority has reached the
-deadline. Only what is stored decides later answers, so linearizability trusts no clock.
+Expiry is a conditional delete: a ballot treats h as a tombstone once every clock in its majority has reached the
+deadline. Later answers depend only on what is stored, so linearizability does not depend on clocks.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from .registers import EMPTY, Decision, Operation, Send, Verdict
 #: A lineage holds at most LINEAGE versions, only one of them older than LINEAGE_MS (longer than any request runs).
 #: Truncation is safe: it can only turn a definite outcome into an unknown one.
 LINEAGE, LINEAGE_MS = 16, 5000
-#: How far the time of a seal may be behind the nodes' clocks.
+#: How far the timestamp of a seal (see cp/collect.py) may be behind the nodes' clocks.
 SEAL_SKEW_MS = 60_000
 
 
@@ -59,20 +59,21 @@ class Change:
 class Proposal:
     """One request across all its rounds: a conditional write, or a plain read or write of a contended key.
 
-    ``change`` is None for a read. ``promise``: an open promise to supersede with a ballot, without reading first. With
-    ``seal`` it is instead a tag that every node holds, and the first ballot seals that register (cp/collect.py).
+    ``change`` is None for a read. If ``promise`` is set, it is the promise of an unfinished ballot, and the request
+    skips the initial read and starts with a higher ballot. With ``seal``, ``promise`` is instead a tag that every node
+    holds, and the first ballot seals that register (cp/collect.py).
     """
 
     def __init__(self, change: Change | None, promise: str = NO_TAG, seal: bool = False) -> None:
         self.change, self.promise, self.seal = change, promise, seal
-        #: The tag of each store that carried this change -> the register written if that store was applied.
+        #: Maps the tag of each store that carried this change to the register to report if that store was applied.
         self.sent: dict[str, Register] = {}
         #: If set, the request gets its own rounds instead of being batched.
         self.alone = bool(promise)
         self.result: Decision | None = None
 
     def after_write(self, blocked: Decision) -> Proposal:
-        """Continue a plain write, whose value may have been read already."""
+        """Take over from a blocked plain write. Record its store, because a reader may already have seen the value."""
         self.sent[blocked.register.tag] = blocked.register
         return self
 
@@ -96,15 +97,21 @@ class Proposal:
         return Decision(Verdict.REJECTED, EMPTY, ())
 
     def _sent_above(self, register: Register) -> bool:
-        """If so, the write may have been applied, deleted and collected. Only a ballot sees the floor that tells."""
+        """Whether this request has sent a store with a larger tag than ``register``.
+
+        If so, the write may have been applied, then deleted and garbage-collected. A read cannot rule that out: only a
+        ballot sees the nodes' garbage collection floors.
+        """
         return max(self.sent, default=NO_TAG) > register.tag
 
 
 class Ballot(Operation):
-    """One attempt under one set of guards. NO_QUORUM and BLOCKED end the attempt only: see ``Proposal.sent``.
+    """One CASPaxos round (prepare, then store) for the requests in ``members``, under one set of guards.
 
-    ``tags``: an unused one for each member, ascending; the last is the ballot. ``expected``: for a seal, the tag that
-    must still be the largest.
+    NO_QUORUM and BLOCKED end only this attempt. Its store may still take effect, so ``Proposal.sent`` records it.
+
+    ``tags`` has an unused tag for each member, in ascending order; the last is the ballot's own. ``expected`` is set
+    when sealing (cp/collect.py), and must still be the key's largest tag.
     """
 
     def __init__(
@@ -118,7 +125,7 @@ class Ballot(Operation):
         super().__init__(nodes, unsettled_epoch)
         self._tags, self._tag, self._members, self._expected = tags, tags[-1], members, expected
         self._floor = NO_TAG
-        #: Valid only once the ballot has succeeded.
+        #: Each member's result. Valid only once the ballot has succeeded.
         self.outcomes: dict[Proposal, Decision] = {}
 
     def start(self) -> Send:
@@ -137,7 +144,8 @@ class Ballot(Operation):
     def _after_query(self) -> Send | None:
         if self._expected and not self._may_seal():
             return self._block(NO_TAG)
-        if max(self._largest().tag, self._floor) > self._tags[0]:  # another thread has minted a tag among these
+        # The ballot is high enough, but another thread's tag is above the first member's.
+        if max(self._largest().tag, self._floor) > self._tags[0]:
             return self._block(NO_TAG)
         stored = self._kept()
         past = parse(stored.kind).lineage
@@ -161,11 +169,17 @@ class Ballot(Operation):
         return self._begin_store(stored, self._nodes, ())
 
     def _may_seal(self) -> bool:
-        """A seal from a slow clock would shorten the grace."""
+        """Whether the key is unchanged and this ballot's tag is recent.
+
+        A backdated seal would shorten the expiry grace period.
+        """
         return self._largest().tag == self._expected and _counter(self._tag) >= max(self._clocks) - SEAL_SKEW_MS
 
     def _kept(self) -> Register:
-        """The latest register with its version, under this ballot's tag. Absent or expired, it becomes a tombstone."""
+        """Return the latest register under this ballot's tag, keeping its version.
+
+        An absent or expired key becomes a tombstone.
+        """
         held = self._largest()
         if held.tag == NO_TAG:
             return Register(self._tag, str(Kind(TOMBSTONE, None, (self._floor + BOUND,))), None)

@@ -1,8 +1,12 @@
 """Garbage collection of CP tombstones. Pure: no I/O, no clock; a generator of steps, like repair/heal.py.
 
-A tombstone with tag t of a key may go only when no node can ever again hold an older tag of that key: then "nothing
-there" means the same as the tombstone. One batch of tombstones, on *all* N configured nodes, each step under the
-guards of one membership epoch, each complete before the next:
+A key's tombstone with tag t may be removed only when no node can ever again hold an older tag of that key. A missing
+key then means the same as the tombstone. To ensure this, each node has a *floor*: if it lacks a key, it refuses stores
+of that key with tags at or below the floor. The exception is a *vouched* store, for which the sender has checked that
+another node still holds the tag (cp/registers.py).
+
+A batch of tombstones goes through these steps on *all* N configured nodes, under the guards of one membership epoch.
+Each step completes before the next starts:
 
 1. Lock: every node raises its floor to the batch's largest tag, and takes no vouched store until the lock ends.
 2. Hold: every node, still locked by this batch, holds exactly t, or nothing. Other keys leave the batch.
@@ -17,11 +21,11 @@ so f, and e, are after X's step 3 and so after Y's step 2. Y did not hold s then
 its step 2: that one was earlier. Contradiction. One pass (without step 3) is not enough: X's lock could be broken by
 another collector after X was checked and before Y was, while Y still held s.
 
-A collector may therefore die anywhere. Tombstones dropped on some nodes only come back by a read's write-back and are
-collected later; a lock that is left is taken over by the next batch. A delayed drop removes exactly t, which is still
-right. A node that lost its data is no member, so no batch passes step 3 without it, and its repair gets the floor
-(repair/heal.py). The clock in tags and the grace decide only *when* a tombstone is examined: with a grace of zero,
-delayed stores and lagging nodes are refused more often, and nothing else happens.
+A collector may therefore crash at any point. A tombstone that was dropped on only some nodes is restored by a read's
+write-back and collected later. An abandoned lock is taken over by the next batch. A delayed drop removes exactly t,
+which is still correct. A node that lost its data is not a member, so no batch passes step 3 until it is repaired, and
+the repair copies the floor (repair/heal.py). Timestamps in tags and the grace period decide only *when* a tombstone is
+examined: with a grace period of zero, delayed stores and stores to lagging nodes would merely be refused more often.
 
 An expired key may go sooner, once every node has been without older values of it for the expiry grace
 (nodes/horizon.py). A tag's age does not show that, as a node that missed a write keeps the older value indefinitely. So
@@ -43,7 +47,10 @@ from .contract import GuardedRequest, GuardMismatch, NotDone, Register, Reply, S
 
 @dataclass(frozen=True, slots=True)
 class Lock:
-    """Step 1. ``over``: a stale batch whose lock may be taken over."""
+    """Step 1: lock the node for ``batch`` and raise its floor.
+
+    ``over`` names a stale batch whose lock may be taken over.
+    """
 
     guard: Guard
     batch: str
@@ -100,7 +107,11 @@ Collecting = Generator[list[tuple[str, CollectStep]], list[CollectReply], "Colle
 
 @dataclass(frozen=True, slots=True)
 class Collected:
-    """``count``: tombstones removed from all nodes. ``busy``: a batch that held the lock. ``why``: any failure."""
+    """The result of a batch.
+
+    ``count`` is the number of tombstones removed from all nodes. After a failure, ``why`` gives the reason, and
+    ``busy`` names the other batch that held the lock, if any.
+    """
 
     count: int = 0
     busy: str = ""
@@ -115,9 +126,9 @@ def collect(
     over: str = "",
     enough: int = 0,
 ) -> Collecting:
-    """One batch of (key, tag), old tombstones of one node. ``batch``: an id never used before.
+    """Collect ``rows``, the (key, tag) pairs of old tombstones found on one node. ``batch`` must be a new ID.
 
-    ``enough`` below the number of nodes is the negative control of the tests.
+    ``enough`` is how many nodes must take part, by default all. Only tests lower it, as a negative control.
     """
     enough = enough or len(names)
     if not rows:
@@ -147,14 +158,18 @@ def collect(
 def expire(
     rows: tuple[tuple[str, str], ...], members: dict[str, Guard], names: tuple[str, ...]
 ) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], dict[str, Proposal]]:
-    """The proposals to run for ``rows``: (key, tag) of one node's expired values and their unsealed tombstones."""
+    """Return the proposals that expire or seal the keys in ``rows``.
+
+    ``rows`` has the (key, tag) of one node's expired values, and of unsealed tombstones left by expiry.
+    """
     replies = yield [(n, Hold(g, "", tuple(k for k, _ in rows))) for n, g in members.items()]
     held = [reply.registers for reply in replies if isinstance(reply, Held)]
     proposals = {}
     for i, (key, tag) in enumerate(rows):
         tags = {h[i][0] for h in held}
         if len(held) == len(names) and max(tags) == tag:
-            # Without a seal, the ballot updates the nodes that are behind, and the next scan seals the key.
+            # Seal only if all nodes hold this tag. Otherwise the ballot updates the nodes that are behind, and the next
+            # scan seals the key.
             proposals[key] = Proposal(None, tag, seal=tags == {tag})
         elif any(is_value(h[i][1]) for h in held):
             proposals[key] = Proposal(None)
@@ -174,7 +189,7 @@ def _ready(
     stores: list[tuple[str, CollectStep]] = []
     for i, (key, tag) in enumerate(rows):
         behind = [n for n, h in held.items() if NO_TAG < h[i][0] < tag]
-        kind = next((h[i][1] for h in held.values() if h[i][0] == tag), "")  # with its lineage
+        kind = next((h[i][1] for h in held.values() if h[i][0] == tag), "")  # the kind includes the lineage
         if is_tombstone(kind):
             stores += [(n, GuardedRequest(members[n], key, Store(Register(tag, kind, None)))) for n in behind]
         if all(_agrees(h[i], tag) for h in held.values()):
@@ -185,7 +200,7 @@ def _ready(
 
 
 def _agrees(held: tuple[str, str], tag: str) -> bool:
-    """The node has nothing, or exactly this tombstone."""
+    """Whether the node holds either nothing or exactly this tombstone."""
     return held[0] == NO_TAG or (held[0] == tag and is_tombstone(held[1]))
 
 

@@ -3,8 +3,8 @@
 The replicator's lease keeps one collector active per zone, but only to save work. Batch locks exclude collectors from
 each other, and a lock older than ``STALE_SEC`` is taken over. Nothing is collected unless every node votes.
 
-The same scan expires values that nobody reads and closes dead proposers' promises, for which a majority will do. It
-also seals the tombstones of expired keys.
+The same scan expires values that nobody reads, and supersedes promises left by crashed proposers. Both need only a
+majority. It also seals the tombstones of expired keys, so that they can be collected early.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ PAGE_KEYS = 200
 PAGE_PAUSE_SEC, SCAN_PAUSE_SEC = 0.05, 60.0
 #: Another batch's lock counts as abandoned after this time.
 STALE_SEC = 5.0
-#: Ballots that run at the same time, so that they share the nodes' fsyncs.
+#: How many ballots run concurrently, so that they share the nodes' fsyncs.
 BALLOTS_AT_ONCE = 16
 
 
@@ -95,7 +95,9 @@ class TombstoneCollector:
         members = self._nodes.guards.voters()
         while self._held.is_set() and not self._stop.is_set():
             before, members = members, self._nodes.guards.voters()
-            rows = rows if members == before else ()  # they may be below another region epoch's horizon
+            # Discard pending rows if a guard changed: the horizon that selected them is valid for one region epoch
+            # only.
+            rows = rows if members == before else ()
             if self._local not in members or self._nodes.guards.unsettled_epoch():
                 return
             guard = members[self._local]
@@ -122,7 +124,7 @@ class TombstoneCollector:
             self._stop.wait(PAGE_PAUSE_SEC)
 
     def _resolve(self, proposals: dict[str, Proposal]) -> None:
-        """After a failure the rest is left to the next scan."""
+        """Run the proposals concurrently. If one fails, those not yet started are left to the next scan."""
         pool = ThreadPoolExecutor(BALLOTS_AT_ONCE)
         try:
             list(pool.map(self._registers.resolve, proposals, proposals.values()))

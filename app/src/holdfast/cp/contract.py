@@ -28,7 +28,7 @@ class Condition:
     version: str | None = None
 
     def holds(self, current: str | None) -> bool:
-        """``current``: the key's version; None if it was never written, is deleted or has expired."""
+        """Whether the condition holds for a key at version ``current`` (None: never written, deleted or expired)."""
         return self.exists == (current is not None) and self.version in (None, current)
 
 
@@ -49,7 +49,8 @@ class Query:
 class Prepare:
     """Promise ``tag`` if it is above the register's tag, its promise and the floor.
 
-    The reply's ``promise`` is the largest of those three as they were; it has the register, floor and clock as well.
+    The reply's ``promise`` is the largest of those three before this request. The reply also carries the register, the
+    floor and the node's clock.
     """
 
     tag: str
@@ -66,10 +67,11 @@ class Range:
 
 @dataclass(slots=True)
 class Store:
-    """Keep the larger tag of ``register`` and what is there; the same tag twice is a no-op.
+    """Store ``register`` if its tag is larger than the stored tag. Repeating a store has no effect.
 
-    A node without the key refuses a tag at or below its floor (``Floored``), unless ``vouched`` is the batch it named
-    then, no collection has touched it since, and none is running (cp/registers.py says who may vouch).
+    A node without the key refuses a tag at or below its garbage collection floor, with ``Floored``. It accepts a retry
+    if ``vouched`` is the batch ID from that refusal, no collection has locked the node since, and none is running.
+    cp/registers.py explains when a caller may set ``vouched``.
     """
 
     register: Register
@@ -110,7 +112,7 @@ class Listed(Reply):
 
 @dataclass(frozen=True, slots=True)
 class NotDone:
-    """No answer that counts. ``certain``: the request was surely not executed and never will be."""
+    """A request failed, or its reply does not count. ``certain`` means that it was not executed and never will be."""
 
     reason: str
     certain: bool
@@ -120,7 +122,7 @@ class NotDone:
 class Floored(NotDone):
     """Refused: the node has no such key, and the tag is not above ``floor``, so the key may have been collected there.
 
-    ``batch``: the node's last collection; empty while one is running.
+    ``batch`` is the ID of the node's last collection batch, or empty while one is running.
     """
 
     floor: str = ""
@@ -144,13 +146,13 @@ class GuardMismatch:
 
 
 class Receiver(Protocol):
-    """The running operation. ``deadline``: seconds, monotonic."""
+    """The running operation, to which storage delivers replies. ``deadline`` is in monotonic seconds."""
 
     key: str
     deadline: float
 
     def wants(self, phase: int) -> bool:
-        """False once no reply to that phase can matter."""
+        """Whether a reply to ``phase`` can still affect the operation."""
 
     def receive(self, node: str, phase: int, reply: Reply | NotDone) -> None: ...
 

@@ -1,7 +1,8 @@
 """One page of a CP listing, from the key indexes of a majority. Pure, and driven like a read (cp/registers.py).
 
-A key that exists is on a majority, so the pages of any majority name it. While promoted nodes are unsettled it may be
-on one node only, and all are asked. Each node's page is complete up to its last key, and no further.
+An existing key is stored on a majority, so at least one node of any majority lists it. After a failover, until the
+promoted nodes have settled, a key may be on one node only, so all nodes must reply. A node's page says nothing about
+keys after its last one.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ class ListPage(Operation):
         return super().on_reply(node, phase, reply)
 
     def entries(self) -> Iterator[tuple[str, Register | None]]:
-        """Each key with what a read would have answered from these replies. None: it needs a read of its own."""
+        """Yield each key with its register, or with None if the pages are inconclusive and it needs a separate read."""
         for key in self.keys:
             read = Read(self._nodes, unsettled_epoch=self._unsettled_epoch)
             for node, page in self._pages.items():

@@ -3,13 +3,13 @@
 Ballots on one key pre-empt each other, so a worker runs one round at a time, for all requests that are waiting. A round
 is a read or a ballot (cp/ballot.py).
 
-Invariant: a round's members are fixed before it sends anything. The round therefore lies within the lifetime of each
-member, and all of them can be linearized where it is. A request that joined a running round could miss a write that
-had completed before it arrived.
+Invariant: a round's members (its requests) are fixed before it sends anything. The round therefore lies within the
+lifetime of each member, and all of them can be linearized at that round. A request that joined a running round could
+miss a write that had completed before the request arrived.
 
-Workers do not know of each other, and give way by reading, which pre-empts nobody. A read answers plain reads and
-failed conditions, and tells a pre-empted write whether it was applied. A ballot follows only if something is left to
-write, or if a promise stays in the way for too long. Safety depends on none of this timing.
+Workers do not coordinate. A blocked worker backs off by rereading the key, because a read pre-empts no ballot. A read
+answers plain reads and failed conditions, and tells a pre-empted write whether it was applied. A ballot follows only if
+something is left to write, or if a promise blocks the key for too long. Safety depends on none of this timing.
 """
 
 from __future__ import annotations
@@ -22,20 +22,24 @@ from ..versions import NO_TAG, epoch_of, next_tag, sealed
 from .ballot import Ballot, Proposal
 from .registers import EMPTY, Decision, Operation, Read, Verdict
 
-#: The minimum number of rereads before pre-empting one promise (whose proposer may be dead), or a series of promises.
+#: The minimum number of rereads before a blocked worker starts its own ballot: REREADS if the same promise keeps
+#: blocking it (that proposer may have crashed), REREADS_IN_ALL if different promises do.
 REREADS, REREADS_IN_ALL = 3, 8
 #: The longest pause, as a multiple of a read's duration.
 BACKOFF = 7
-#: The duration of one more read plus a ballot, in the same unit.
+#: The time needed for one more read and a ballot, as a multiple of a read's duration.
 REREAD_AND_BALLOT = 3
 _QUEUED = Decision(Verdict.BLOCKED, EMPTY, (), ("timed out behind other requests for the key",))
 
 
 class Proposer:
-    """The caller repeats ``pause``, ``open_round``, the operation from ``begin``, and ``conclude``.
+    """Schedules the reads and ballots that decide one key's queued requests.
 
-    It appends requests to ``queue`` at any time, and removes each once it has a result. ``patience``: the least time
-    that it gives way to one promise; to a succession, twice that. Reads do not show how long a ballot's fsyncs take.
+    The caller loops: ``pause``, ``open_round``, run the operation from ``begin``, ``conclude``. It may append requests
+    to ``queue`` at any time, and removes each once it has a result.
+
+    ``patience`` is the minimum time to wait before pre-empting another worker's promise, doubled for a series of
+    promises. Counting rereads is not enough, because reads do not show how long a ballot's fsyncs take.
     """
 
     def __init__(self, patience: float = 0.0) -> None:
@@ -53,9 +57,10 @@ class Proposer:
         self._stalled_at = self._blocked_at = 0.0
 
     def pause(self, draw: float, left: float = math.inf) -> float:
-        """How long to wait. That and the time ``left`` are in durations of the last round; ``draw`` is from 0 to 1.
+        """Return the backoff before the next round. ``draw`` is a random number from 0 to 1.
 
-        The promise in the way may be a dead proposer's, so rereads end while there is still time for a ballot.
+        The result and the remaining time ``left`` are multiples of the last round's duration. The blocking promise may
+        belong to a crashed proposer, so rereading stops while there is still time for a ballot.
         """
         if not self._conflicts:
             return 0.0
@@ -73,7 +78,10 @@ class Proposer:
     def begin(
         self, nodes: tuple[str, ...], epoch: int, unsettled_epoch: int, writer: Callable[[], str], clock_ms: int
     ) -> Operation:
-        """May be repeated within a round, after NO_QUORUM. ``writer`` mints growing writer ids."""
+        """Create this round's read or ballot.
+
+        May be called again within a round, after NO_QUORUM. ``writer`` generates increasing writer IDs.
+        """
         first, self._epoch, self._ballot = self.members[0], epoch, None
         promise, first.promise = first.promise, NO_TAG
         if promise:
@@ -89,7 +97,11 @@ class Proposer:
         return self._ballot
 
     def _above(self, epoch: int) -> str:
-        """A ballot must exceed every store of its members, or one of those could be applied after it, a second time."""
+        """Return the tag that the next ballot must exceed.
+
+        This covers every store that the members have sent. Otherwise a delayed store could be applied after the ballot,
+        and its write would take effect twice.
+        """
         known = (self._top, *(tag for member in self.members for tag in member.sent))
         # Without voters the epoch is 0, and nothing is sent.
         return max((tag for tag in known if epoch_of(tag) <= epoch), default=NO_TAG)
@@ -97,7 +109,7 @@ class Proposer:
     def conclude(self, decision: Decision, now: float = 0.0) -> None:
         """End the round, and set the result of each member that it has decided.
 
-        Before the first round, it takes the decision of the plain operation that was BLOCKED.
+        Also called before the first round, with the decision of the plain read or write that was BLOCKED.
         """
         members, self.members = self.members, []
         self._top = max(self._top, decision.register.tag, decision.promise)
@@ -121,7 +133,8 @@ class Proposer:
             self._reading = all(member.result for member in members)
         else:
             self._reading = True
-            # One member's deadline, or its value on a full node, must not fail the others.
+            # Retry the members separately, so that one with an early deadline, or with a value that does not fit on a
+            # full node, does not fail the others.
             for member in members:
                 member.alone = True
             if len(members) == 1:

@@ -1,4 +1,4 @@
-"""Runs each key's ``Proposer`` on the threads of its requests: the first in the queue runs the rounds for all."""
+"""Runs each key's ``Proposer``. The thread of the first request in a key's queue runs the rounds for all of them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .ballot import Proposal
 from .proposer import Proposer
 from .registers import Decision
 
-#: Pauses between rounds are measured in the duration of the last round, taken as at least this.
+#: Pauses between rounds are multiples of the last round's duration. This is the lower limit for that duration.
 LEAST_ROUND_SEC = 0.002
 #: How long another worker's ballot may take before it is pre-empted, unless the timeout is too short for that.
 PATIENCE_SEC = 0.15
@@ -36,7 +36,7 @@ class _Key:
 
 
 class KeyQueues:
-    """Thread-safe. A key takes memory only while it has requests.
+    """A queue of proposals for each key. Thread-safe. A key uses memory only while it has requests.
 
     A request gives up ``closing_sec`` before its deadline, unless it is in a running round.
     """
@@ -49,7 +49,10 @@ class KeyQueues:
     def decide(
         self, key: str, proposal: Proposal, deadline: float, run: RunRound, blocked: Decision | None, took: float
     ) -> Decision:
-        """``blocked``, ``took``: the plain operation's decision and round trip. Raises what ``run`` raises."""
+        """Queue ``proposal`` and wait for its result. Propagates exceptions from ``run``.
+
+        If a plain read or write was tried first, ``blocked`` is its decision and ``took`` its round trip in seconds.
+        """
         with self._lock:
             if (state := self._keys.get(key)) is None:
                 state = self._keys[key] = _Key(took, Proposer(min(PATIENCE_SEC, self._closing_sec)))
@@ -108,7 +111,8 @@ class KeyQueues:
         try:
             decision = run(proposer, deadline)
         except (Fenced, NoRoom):
-            if not proposal.sent:  # both errors say that nothing was written
+            # Both errors tell the client that nothing was written, so raise them only if no store was sent.
+            if not proposal.sent:
                 raise
             proposer.give_up(proposal)
         finally:

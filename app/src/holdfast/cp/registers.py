@@ -12,14 +12,13 @@ intersects it, so later operations see at least t: linearizable per key. It rest
 give (``Storage`` in cp/contract.py): a store keeps the larger tag; an acknowledged store is on disk; a node that lost
 its data refuses instead of answering (the guard).
 
-Floors: where tombstones are collected (cp/collect.py), a node without a key cannot tell "never written" from "deleted
-and forgotten"; it therefore refuses tags at or below its floor. A write asks for floors with the tags and is above
-them. A read that finds a value on some nodes and must store it on one that refuses may do so when a member *vouches*
-for it: after the refusal, it is asked again and still holds exactly that tag. A member never holds a tag below a
-collected one (cp/collect.py shows why), so the key was not collected up to that moment; and the refusing node takes the
-store only if no collection has touched it since its refusal. Taking the refusal of a tombstone's store for an
-acknowledgement ("it is gone there anyway") would be wrong: the node may have missed the key altogether while a third
-still holds the value.
+Floors: once tombstones are collected (cp/collect.py), a node without a key cannot tell "never written" from "deleted
+and collected". For such a key it refuses tags at or below its *floor*, the largest tag in any collection batch. A write
+queries the floors with the tags, and picks a tag above them. If a node refuses a read's write-back, the read may retry
+once a member *vouches* for the value: asked again after the refusal, that member still holds exactly this tag. A member
+never holds a tag below a collected one (cp/collect.py shows why), so the key had not been collected by then. The
+refusing node accepts the retry only if no collection has locked it since its refusal. A refused tombstone must not
+count as an acknowledgement either: that node may have missed the key altogether, while a third still holds the value.
 
 After a promotion the nodes are former replicas, each with its own lag, so a write that the old region acknowledged may
 exist on only one of them. Until they are settled (region/settle.py), a read therefore needs replies from all nodes, and
@@ -27,10 +26,10 @@ takes the largest tag. A majority suffices if its largest tag has the current re
 earlier epoch's, and any newer write reached a majority of these same nodes. A write needs only a majority, because its
 tag has the current epoch. A read that needs all nodes and cannot reach them fails rather than risk a stale value.
 
-Promises (cp/ballot.py): an answer counts for a tag only if the node's promise is not above it. At the first one that
-is, or at an expired value, the operation ends as ``BLOCKED`` and a ballot takes over. A node that holds a larger tag
-and a larger floor may have collected such a promise, so its answer does not count either. That alone starts no ballot:
-data in format 1 has floors too, and must stay in format 1.
+Promises (cp/ballot.py): a reply counts for a tag only if the node's promise is not above that tag. On seeing a higher
+promise or an expired value, the operation ends as ``BLOCKED`` and a ballot takes over. A node that holds a larger tag
+and a larger floor may have collected such a promise, so its reply does not count either. That case does not start a
+ballot: it also occurs in data format 1, and a ballot would write format 2.
 
 Decisions: ``NO_QUORUM`` is given only when no node can hold what this operation wanted to write: either no store
 was ever requested, or every node said for certain that it did not execute it. ``UNKNOWN``: a store was requested and
@@ -61,13 +60,13 @@ class Verdict(Enum):
     NO_QUORUM = "no_quorum"
     UNKNOWN = "outcome_unknown"
     REJECTED = "precondition_failed"
-    #: Not a result: the request goes on as a ``Proposal``.
+    #: Not a final result: the request is retried as a ``Proposal`` (cp/ballot.py).
     BLOCKED = "blocked"
 
 
 @dataclass(slots=True)
 class Decision:
-    """The end of an operation. ``register`` is what was written or read (EMPTY: never written)."""
+    """The result of an operation. ``register`` is what was written or read, or EMPTY if the key was never written."""
 
     verdict: Verdict
     register: Register
@@ -116,7 +115,7 @@ class Operation(ABC):
 
     @abstractmethod
     def start(self) -> Send:
-        """The first requests."""
+        """Return the requests of the first phase."""
 
     def on_reply(self, node: str, phase: int, reply: Reply | NotDone) -> Send | None:
         """Feed one reply. Duplicates, replies of an earlier phase and replies after the end change nothing."""
@@ -162,7 +161,7 @@ class Operation(ABC):
         return None
 
     def on_deadline(self) -> None:
-        """Time is up: whoever has not answered counts as unknown."""
+        """Fail the operation if it is undecided. Nodes that have not replied may still have executed the request."""
         if self.decision is None:
             self._fail()
 
@@ -181,11 +180,17 @@ class Operation(ABC):
         return len(self._failed) == len(self._nodes) and all(f.certain for f in self._failed.values())
 
     def _storing_is_decided(self) -> bool:
-        """While every reply is a definite refusal, wait for the rest: if *all* refuse, nothing was stored."""
+        """Whether a failing store can end now.
+
+        While every reply is a definite refusal, wait for the rest: if *all* nodes refuse, nothing was stored.
+        """
         return bool(self._acks) or not all(f.certain for f in self._failed.values()) or self._refused_by_all()
 
     def _expiry(self, ttl_ms: int | None) -> int | None:
-        """Use the latest clock in the majority, so that a minority of slow clocks cannot shorten the TTL."""
+        """Return the expiry time in ms, or None without a TTL.
+
+        Use the latest clock in the majority, so that a minority of slow clocks cannot shorten the TTL.
+        """
         return max(self._clocks) + ttl_ms if ttl_ms else None
 
     def _largest(self) -> Register:
@@ -193,7 +198,7 @@ class Operation(ABC):
 
     @abstractmethod
     def _after_query(self) -> Send | None:
-        """A majority has answered the query: what to send next, or None if that decided."""
+        """Called once a majority has answered the query. Return the next requests, or None if the operation is over."""
 
     def _begin_store(self, target: Register, to: tuple[str, ...], already: tuple[str, ...]) -> Send:
         self.phase += 1
@@ -243,7 +248,8 @@ class Write(Operation):
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
-        # The lineage is implied. Storing it now means that the tombstone will need no more memory than the value.
+        # A lineage (cp/ballot.py) of just this tag is redundant. Store it with an expiring value anyway, so that the
+        # tombstone that replaces the value needs no extra memory.
         kind = str(Kind(self._kind, self._expiry(self._ttl_ms), (tag,))) if self._ttl_ms else self._kind
         return self._begin_store(Register(tag, kind, self._value), self._nodes, ())
 
@@ -273,8 +279,9 @@ class Write(Operation):
 class Read(Operation):
     """One read.
 
-    ``everywhere``: it succeeds only when each of ``nodes`` answered and holds what was read; ``nodes`` may then be any
-    majority of the region's. Such a read only copies, and answers no client, so it ignores promises and expiry.
+    With ``everywhere``, the read succeeds only when each of ``nodes`` has replied and holds the result. ``nodes`` may
+    then be any majority of the region's nodes. Such a read only copies data and answers no client, so it ignores
+    promises and expiry.
 
     ``write_back=False`` and ``ask_members=False`` exist for the negative controls of the tests only.
     """
@@ -322,7 +329,8 @@ class Read(Operation):
         if not self._copying:
             if self._promise > target.tag:
                 return self._block(self._promise)
-            # Nodes that lack the value may have sent no clock. The ballot hears them all.
+            # Leave the decision on expiry to a ballot, which gets a majority's clocks. Here, nodes that lack the value
+            # may not have sent theirs.
             if self._clocks and parse(target.kind).expired(min(self._clocks)):
                 return self._block(NO_TAG)
         holders = tuple(n for n, r in self._replies.items() if r.tag == target.tag)
@@ -336,7 +344,7 @@ class Read(Operation):
         return send
 
     def _vouch(self, stores: list[tuple[str, Request]]) -> Send | None:
-        """Send ``stores``, and ask the target's holders to vouch for it to the nodes that have refused since."""
+        """Send ``stores``. If more nodes have refused the write-back, ask the value's holders to vouch for it."""
         asks: list[tuple[str, Request]] = []
         if self._floored and self._rounds == VOUCHES:
             self._give_up(self._floored)
@@ -377,7 +385,7 @@ class Read(Operation):
             self._fail()
 
     def _start_over(self) -> Send | None:
-        """The key has moved on since it was read: it was written again, or deleted and collected."""
+        """Restart the read, because the key has since been rewritten, or deleted and collected."""
         self._restarts += 1
         if self._restarts > RESTARTS:
             self._fail()

@@ -69,15 +69,18 @@ class CpService:
         condition: Condition | None = None,
         admit: Admit | None = None,
     ) -> CpAnswer:
-        """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, PreconditionFailed, Fenced;
-        NoRoom if ``admit`` refuses the old value, and then nothing was written."""
+        """Write a value, and return once a majority has it on disk.
+
+        Raises NoQuorum, OutcomeUnknown, PreconditionFailed or Fenced. Raises NoRoom, with nothing written, if ``admit``
+        refuses the memory for reading the old value.
+        """
         # Refuse before storing anything: a value on only a minority would make the outcome unknown.
         if self._nodes.full and self.lacks_room(self._nodes.full):
             raise NoQuorum(f"nothing was written; {STORE_FULL_MESSAGE}").because(STORE_FULL)
         return self._write(key, value, ttl_ms, condition, admit)
 
     def delete(self, key: str, condition: Condition | None = None, admit: Admit | None = None) -> CpAnswer:
-        """A write of a tombstone; deleting what is not there succeeds. Raises like ``write``."""
+        """Write a tombstone. Deleting an absent key succeeds. Raises the same errors as ``write``."""
         return self._write(key, None, None, condition, admit)
 
     def read(self, key: str, admit: Admit | None = None) -> CpAnswer:
@@ -88,8 +91,10 @@ class CpService:
         return _answer(decision, decision.register.value)
 
     def list(self, prefix: str, after: str, limit: int, values: bool, admit: Admit | None = None) -> Listing:
-        """Of the next ``limit`` keys with ``prefix``, those that exist. Each is a linearizable read; the page is no
-        snapshot. Raises like ``read``, but never NotFound."""
+        """Examine up to ``limit`` keys with ``prefix`` that follow ``after``, and return those that exist.
+
+        Each item is a linearizable read, but the page is not a snapshot. Raises like ``read``, except for NotFound.
+        """
         deadline = self._deadline()
         page = self._page(prefix, Range(after, limit, values), deadline, admit)
         items: list[Item] = []
@@ -111,14 +116,19 @@ class CpService:
         return Listing(items, examined if page.more else None)
 
     def resolve(self, key: str, proposal: Proposal) -> None:
-        """Run a proposal of the collector, which expires a value or closes a promise. Raises NoQuorum, Fenced."""
+        """Run a collector's proposal, which expires a value or supersedes an abandoned promise.
+
+        Raises NoQuorum or Fenced.
+        """
         decision = self._propose(key, proposal, None, self._deadline())
         if decision.verdict is not Verdict.SUCCESS:
             raise self._failure(NoQuorum, "no quorum", "a key could not be expired", decision)
 
     def spread(self, key: str, nodes: tuple[str, ...]) -> None:
-        """A read that ends only when each of ``nodes``, a majority or more, holds what it found. Raises NoQuorum,
-        Fenced."""
+        """Copy the key's latest register to all of ``nodes``, which must be at least a majority.
+
+        Raises NoQuorum or Fenced.
+        """
 
         def begin(names: tuple[str, ...], _epoch: int, unsettled_epoch: int) -> Read:
             if len(nodes) < majority(len(names)):
@@ -130,7 +140,7 @@ class CpService:
             raise NoQuorum(_explain("the value did not reach all nodes", decision))
 
     def not_ready(self) -> str | None:
-        """None if a majority can vote now as far as the monitor knows, otherwise the reason's code."""
+        """Return None if the latest polls show a quorum, and otherwise a code for the reason."""
         withheld = self._nodes.guards.withheld()
         if withheld:
             return withheld
@@ -139,7 +149,7 @@ class CpService:
         return None if len(voting) > len(names) // 2 else NoQuorum.code
 
     def lacks_room(self, full: Collection[str]) -> bool:
-        """Whether a majority answers, but not without the ``full`` nodes."""
+        """Whether there is a quorum now, but would be none without the ``full`` nodes."""
         names, voters = self._nodes.guards.quorum()
         with_room = [n for n in voters if n not in full and self._nodes.answering(n)]
         return len(with_room) < majority(len(names)) and self.not_ready() is None
@@ -160,7 +170,7 @@ class CpService:
         decision = self._decide(key, _new_read, deadline, admit)
         if decision.verdict is Verdict.BLOCKED:
             decision = self._propose(key, Proposal(None), decision, deadline, admit, time.monotonic() - started)
-            # The round may have run within another request's budget.
+            # Charge the value to this request's memory budget, because another request may have run the round.
             if admit and not admit(len(decision.register.value or b"")):
                 raise NoRoom
         if decision.verdict is not Verdict.SUCCESS:
@@ -215,7 +225,8 @@ class CpService:
     ) -> Decision:
         """The slow path: wait in the key's queue until a round gives a result, or time is up.
 
-        ``blocked``, ``round_trip``: the decision of the plain operation before, and the seconds that a phase took.
+        If a plain read or write was tried first, ``blocked`` is its decision and ``round_trip`` the duration of one of
+        its phases in seconds.
         """
 
         def run(proposer: Proposer, until: float) -> Decision:
@@ -257,8 +268,9 @@ class CpService:
             remaining = deadline - time.monotonic()
             if decision.verdict is not Verdict.NO_QUORUM or remaining <= 0:
                 break
-            # Check ``raising`` first, because the end of a raise bumps the version. One retry is not enough, because
-            # settling changes every guard twice.
+            # Retry only if guards are changing or have changed. Check ``raising`` first: if an epoch raise ends between
+            # the two checks, the version shows it. One retry is not enough, because settling after a failover changes
+            # every guard twice.
             if not (book.raising(self._nodes.answering) or book.version != version):
                 break
             if attempt:
@@ -305,13 +317,14 @@ class _Run:
         self, key: str, operation: Operation, storage: Storage, deadline: float, admit: Admit | None = None
     ) -> None:
         self.key, self._storage, self.deadline, self._admit = key, storage, deadline, admit
-        #: None once it has ended: requests that wait for a hanging node must not keep the other nodes' replies alive.
+        #: Set to None when the operation ends, so that requests queued for a hung node do not keep the other nodes'
+        #: replies in memory.
         self._operation: Operation | None = operation
         self._lock = BriefLock()
         self._ended: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
     def decide(self, send: Send) -> Decision:
-        """Raises what the operation itself raised."""
+        """Send the first requests and wait for the decision. Re-raises any exception from the operation."""
         try:
             self._send(send)
             problem = self._ended.get(timeout=max(0.0001, self.deadline - time.monotonic()))
@@ -337,7 +350,10 @@ class _Run:
             self._storage.send((node,), send.request_to(node), self, send.phase)
 
     def wants(self, phase: int) -> bool:
-        """A read still counts the stores of earlier phases, but no operation returns to its first."""
+        """Whether a reply to ``phase`` can still matter.
+
+        Late replies to phase 1 never do, but a read counts late acknowledgements of stores from other phases.
+        """
         operation = self._operation
         return operation is not None and operation.decision is None and (phase > 1 or operation.phase == 1)
 

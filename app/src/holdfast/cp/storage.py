@@ -140,7 +140,7 @@ def stored(register: Register, held: bytes, first: bytes, second: bytes) -> Repl
 
 
 def _not_done(outcome: Outcome) -> NotDone:
-    """Convert a failure. Any script reply other than OK is a guard refusal."""
+    """Convert a failed call's outcome to ``NotDone``. Any script reply other than OK is a guard refusal."""
     if isinstance(outcome, Answer):
         return NotDone("not voting (guard)", True)
     return NotDone(outcome.reason, outcome.certain)

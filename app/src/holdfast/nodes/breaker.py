@@ -142,7 +142,7 @@ class Breaker:
         return True
 
     def record_trial(self, ok: bool, now: float, reason: str | None = None) -> None:
-        """The outcome of the trial call."""
+        """Record the trial call's outcome: success closes the breaker, and failure reopens it."""
         with self._lock:
             if not ok:
                 self._last_failure = reason

@@ -18,7 +18,10 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class Failed:
-    """No usable reply. ``reason`` is a stable class; ``certain``: the command surely did not run and never will."""
+    """A command got no usable reply.
+
+    ``reason`` is a stable code such as "timeout". ``certain`` means that the command did not run and never will.
+    """
 
     reason: str
     certain: bool
@@ -36,7 +39,10 @@ Admit = Callable[[int], bool]
 
 @dataclass(slots=True)
 class Command:
-    """``size``: the total length of its arguments, in bytes or characters."""
+    """A Redis command with its deadline and callback.
+
+    ``size`` is the total length of its arguments, in bytes or characters.
+    """
 
     args: tuple[Any, ...]
     script: Script | None
@@ -72,7 +78,7 @@ def script_command(script: Script, keys: list[str], args: list[Any], deadline: f
 
 
 def plain_command(args: tuple[Any, ...], deadline: float, done: Done, script: Script | None = None) -> Command:
-    """``script`` is loaded if the node replies NOSCRIPT."""
+    """Build a command from raw arguments. If the node replies NOSCRIPT, the link loads ``script`` and retries."""
     return Command(args, script, deadline, done, _size(args))
 
 

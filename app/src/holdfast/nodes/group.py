@@ -31,9 +31,10 @@ GATHER_SEC = 0.003
 
 @dataclass(slots=True)
 class Member:
-    """A request for the Redis key ``key``, with its own ``args``, to some of the ``voters``. ``size``: in bytes.
+    """One request in a group: runs ``script`` with ``args`` on the Redis key ``key``, on the nodes in ``to``.
 
-    For each node, either ``answered`` gets this register's fields of the reply, or ``failed`` the call's outcome.
+    One callback is called per node: ``answered`` with this key's fields of the reply, or ``failed`` with the outcome of
+    the whole call. ``size`` is in bytes.
     """
 
     script: Script
@@ -48,7 +49,10 @@ class Member:
 
 
 class Grouper:
-    """Thread-safe; ``start`` must be called after any fork. ``submit`` hands a command to a node's link."""
+    """Combines concurrent requests into shared script calls, which ``submit`` passes to a node's link.
+
+    Thread-safe. Call ``start`` after any fork.
+    """
 
     def __init__(self, submit: Callable[[str, Command], None]) -> None:
         self._submit = submit
@@ -62,7 +66,7 @@ class Grouper:
         self._queue.put(None)
 
     def send(self, member: Member) -> None:
-        """Never blocks."""
+        """Queue a request for grouping, or send it alone if it is large. Never blocks."""
         if member.size > MAX_MEMBER_BYTES:
             self.send_alone(member)
         else:
@@ -87,7 +91,10 @@ class Grouper:
                 LOG.exception("LINK_ERROR")
 
     def _flush(self, waiting: list[Member]) -> queue.SimpleQueue[None]:
-        """Send the groups. The returned queue signals when a majority has answered the last call, and hence all."""
+        """Group and send the waiting requests.
+
+        The returned queue signals when a majority has answered the last call, and therefore the earlier ones too.
+        """
         groups: dict[object, list[Member]] = {}
         for member in waiting:
             groups.setdefault(_group_key(member), []).append(member)
@@ -140,5 +147,8 @@ class Grouper:
 
 
 def _group_key(member: Member) -> object:
-    """Members with equal keys may share a call. ``GuardBook`` returns the same mapping until a guard changes."""
+    """Return a key that is equal for requests that may share a call.
+
+    Comparing ``voters`` by identity works because ``GuardBook`` returns the same mapping until a guard changes.
+    """
     return member.script.sha, member.to, id(member.voters)

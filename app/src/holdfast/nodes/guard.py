@@ -32,9 +32,10 @@ FENCED = "fenced"
 PROMOTED = "promoted"
 #: Removed from the region. Its data is intact but no longer updated.
 LEFT = "left"
-#: Never stored. Assumed for a node that rejects writes as a replica; its stored guard is its primary's.
+#: Never stored in a guard. Assigned to a node that rejects writes because it is a replica, since a replica's stored
+#: guard is a copy of its primary's.
 REPLICA = "replica"
-#: The states whose answers count.
+#: The guard states in which a node counts towards a quorum.
 VOTING = (MEMBER, PROMOTED)
 
 
@@ -53,7 +54,7 @@ class Guard:
     membership_epoch: int
     incarnation: str
     nodes: str = field(default="", compare=False)
-    #: The cached default of ``expectation``, which every request needs.
+    #: The result of ``expectation()`` without arguments, cached because every request needs it.
     _expected: tuple[str, ...] = field(init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
@@ -68,7 +69,10 @@ class Guard:
         return Guard(text[0], text[1], text[2], int(text[3]), int(text[4]), *text[5:])
 
     def expectation(self, *states: str) -> tuple[str, ...]:
-        """The first six arguments of every guarded script. ``states``: those to accept (default: the voter's own)."""
+        """Return the first six arguments of every guarded script, which describe the guard that the node must have.
+
+        ``states`` are the accepted states. The default is this guard's state if it votes, and otherwise *member*.
+        """
         return self._expectation(",".join(states)) if states else self._expected
 
     def _expectation(self, allowed: str) -> tuple[str, ...]:
@@ -82,7 +86,7 @@ class Guard:
         )
 
 
-#: The nodes of which a majority is needed, and the guards of those whose answers count.
+#: The names of all members, and the guards of those that currently vote.
 Quorum = tuple[tuple[str, ...], Mapping[str, Guard]]
 
 
@@ -92,7 +96,11 @@ def recorded(names: Iterable[str]) -> str:
 
 
 def recorded_by(guards: Iterable[Guard | None]) -> str:
-    """The membership that a majority of its own nodes have recorded, else the latest one recorded, else ''."""
+    """Return the membership recorded in ``guards``, or '' if there is none.
+
+    Within the highest region epoch, prefer a membership that a majority of its own nodes have recorded, and then the
+    latest.
+    """
     held = [g for g in guards if g is not None and g.nodes]
     votes = Counter((g.region_epoch, g.nodes) for g in held if g.state not in (RECOVERING, LEFT))
 
@@ -182,7 +190,7 @@ class GuardBook:
             return True
 
     def learn_peer_epoch(self, epoch: int) -> bool:
-        """The other region serves, or is about to, at ``epoch``. Returns True if that is the highest so far."""
+        """Record that the other region serves, or is about to, at ``epoch``. Return whether that is a new maximum."""
         with self._lock:
             if epoch <= self._peer_epoch:
                 return False
@@ -201,7 +209,10 @@ class GuardBook:
 
     @property
     def foreign_epoch(self) -> int:
-        """The highest epoch at which the other region is known to have served; this one may serve above it only."""
+        """The highest epoch at which the other region is known to have served.
+
+        This region needs a higher epoch to serve.
+        """
         return max(self._peer_epoch, self._shared_epoch)
 
     @property
@@ -294,7 +305,7 @@ class GuardBook:
         return len(members) > len(names) // 2 and len({g.membership_epoch for g in members}) > 1
 
     def highest_region_epoch(self) -> int:
-        """The highest region epoch seen in any guard whatever its state, or voting in the other region; or 0."""
+        """The highest region epoch in any known guard of these nodes, or of a voter in the other region; 0 if none."""
         found: int = self._cached("highest_region_epoch", self._highest_region_epoch)
         return max(found, self._peer_epoch)
 
@@ -366,7 +377,10 @@ class GuardBook:
         return members, next((voters for voters in by_epochs.values() if len(voters) > len(members) // 2), {})
 
     def healing(self, node: str) -> Guard | None:
-        """CP: the guard to expect of a node that is being healed. It is sent stores; its answers never count."""
+        """CP: return the guard of ``node`` if it is under repair, else None.
+
+        Such a node is sent stores, but its replies never count.
+        """
         guard, config = self.known(node), self.config()
         if guard is None or config is None or guard.state != RECOVERING:
             return None
@@ -374,7 +388,10 @@ class GuardBook:
         return guard if ours else None
 
     def usable(self, node: str) -> Guard | None:
-        """AP: the guard to expect of ``node`` if it may serve: member, ours, and not below the highest epoch seen."""
+        """AP: return the guard of ``node`` if it may serve, else None.
+
+        The node must be a voter of this region at the highest known region epoch, with no split brain at that epoch.
+        """
         guard = self.known(node)
         if guard is None or not self.is_ours(node, guard):
             return None

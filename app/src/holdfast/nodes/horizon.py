@@ -23,7 +23,8 @@ from typing import NamedTuple
 from .guard import MEMBER, Guard
 from .status import Statuses
 
-#: Ends the lease name of a replicator whose digests allow for early collection. Others would report it as divergence.
+#: A replicator appends this to its name in the lease to show that it supports early collection of expired keys. Older
+#: replicators would report the collected keys as divergence.
 LEASE_SUFFIX = "+expiry"
 #: A replica that lags more than this is not up to date.
 MAX_LAG_MS = 60_000
@@ -47,7 +48,11 @@ class Blocked(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """One node. ``ap_lag_ms``: how far it is behind the others' AP writes; None if unknown, or if any are parked."""
+    """One node's replication progress, the input to a checkpoint.
+
+    ``ap_lag_ms`` is how far it is behind the other nodes' AP writes, or None if that is unknown or it has parked
+    (future-dated) entries.
+    """
 
     guard: Guard
     clock_ms: int
@@ -57,8 +62,10 @@ class Progress:
 
 
 class Checkpoint(NamedTuple):
-    """At ``at_ms`` by the fastest clock, every replica had what its primary had at ``cp_ms``, and every node and
-    replica had the AP writes up to ``ap_hlc``."""
+    """A record of how far replication had progressed at the time ``at_ms``, by the fastest node clock.
+
+    Every replica had its primary's data as of ``cp_ms``, and every node and replica had all AP writes up to ``ap_hlc``.
+    """
 
     region_epoch: int = 0
     at_ms: int = 0
@@ -66,17 +73,17 @@ class Checkpoint(NamedTuple):
     ap_hlc: str = ""
 
 
-#: The horizon that nothing is below.
+#: A horizon that allows no early collection.
 CLOSED = Checkpoint()
 #: Returns the horizon for a region epoch.
 Horizon = Callable[[int], Checkpoint]
 
 
 def checkpoint(names: Sequence[str], nodes: Mapping[str, Progress], replicas: Statuses) -> Checkpoint:
-    """``replicas``: the other region's nodes, if there is one. Raises Blocked.
+    """Build a checkpoint from ``nodes`` and ``replicas``, the other region's nodes if there is one. Raises Blocked.
 
-    After a failover the old region's nodes are not replicas, and they must be compared before they become replicas. So
-    early collection never hides from `region compare` whether a key was written since the failover.
+    After a failover, this is blocked until the old region's nodes have been compared and made replicas. So early
+    collection never hides from `region compare` that a key was written since the failover.
     """
     for name in names:
         if name not in nodes or nodes[name].guard.state != MEMBER:
@@ -94,19 +101,19 @@ def checkpoint(names: Sequence[str], nodes: Mapping[str, Progress], replicas: St
     cp_ms, ap_hlc = min(clocks) - max(lags), ""
     ap_lags = [node.ap_lag_ms for node in nodes.values() if node.ap_lag_ms is not None]
     if len(ap_lags) == len(nodes):
-        # Later writes are above their node's HLC, even if its clock steps back.
+        # Cap at every node's hybrid logical clock (HLC): later writes are above it even if the clock steps back.
         ap_hlc = min(f"{max(0, cp_ms - max(ap_lags)):012x}0000", *(node.hlc for node in nodes.values()))
     return Checkpoint(nodes[names[0]].guard.region_epoch, max(clocks), cp_ms, ap_hlc)
 
 
 def advance(recorded: Sequence[Checkpoint], now: Checkpoint, grace_ms: int) -> tuple[Checkpoint, list[Checkpoint]]:
-    """The horizon, and the checkpoints to keep.
+    """Add the checkpoint ``now``, and return the new horizon and the checkpoints to keep.
 
     A promotion or restore merges copies, so the checkpoints of earlier region epochs say nothing about its nodes.
     """
     valid = [c for c in recorded if c.region_epoch == now.region_epoch and c.at_ms <= now.at_ms]
     aged = [c for c in valid if c.at_ms + grace_ms <= now.cp_ms]
-    # The list would grow without bound while one clock is far ahead.
+    # Cap the list, which would otherwise grow without bound while one clock is far ahead.
     young = [*(c for c in valid if c not in aged), now][: 2 * CHECKPOINTS_PER_GRACE]
     horizon = max(aged, default=now._replace(at_ms=0, cp_ms=0, ap_hlc=""))
     return horizon, [horizon, *young]

@@ -95,7 +95,10 @@ def _large_bytes(command: Command) -> int:
 
 
 def _with_scripts(unknown: list[tuple[Command, Script]]) -> list[Command]:
-    """A batch that loads the scripts and retries each command once. If a load is refused, they fail with its error."""
+    """Build a batch that loads the missing scripts and retries each command once.
+
+    If Redis refuses to load a script, the commands fail with that error instead of NOSCRIPT.
+    """
     refusals: list[Failed] = []
 
     def loaded(outcome: Outcome) -> None:
@@ -124,7 +127,10 @@ class TlsConnection(SSLConnection):
 
 @dataclass(slots=True)
 class _Sent:
-    """A command whose reply is due by ``until``, the latest deadline of its batch. None once it has timed out."""
+    """A sent command whose reply is due by ``until``, the latest deadline of its batch.
+
+    ``command`` is set to None when it times out.
+    """
 
     command: Command | None
     at: float
@@ -155,7 +161,7 @@ class NodeLink:
         self._replies = hiredis.Reader()
         self._sent: deque[_Sent] = deque()
         self._overlap, self._near_until = overlap, 0.0
-        #: A socket pair, through which ``submit`` wakes the thread while that is ``_polling``.
+        #: A socket pair that ``submit`` writes to, to wake the link's thread from poll().
         self._wakeup: tuple[socket.socket, ...] = ()
         self._polling = False
         self._retry_at, self._pause, self._last_failure = 0.0, RECONNECT_MIN_SEC, "connect"
@@ -179,7 +185,7 @@ class NodeLink:
         self._queue.put(command)
         if self._polling:
             self._polling = False
-            with contextlib.suppress(OSError):  # stopped meanwhile
+            with contextlib.suppress(OSError):  # the link may have stopped and closed the socket
                 self._wakeup[1].send(b".")
         if self._stopped and not self._thread.is_alive():
             self._refuse_queued()
@@ -255,7 +261,8 @@ class NodeLink:
             for command in batch:
                 command.end(failure)
             return
-        # Read the socket directly: redis-py's reader would dominate the cost. It has consumed only the handshake.
+        # Read the socket directly, because redis-py's reader would dominate the CPU cost. This is safe: redis-py has
+        # read only the handshake.
         wire: Any = connection._sock
         unknown: list[tuple[Command, Script]] = []
         try:
@@ -289,7 +296,8 @@ class NodeLink:
     def _send(self, wire: Any, batch: list[Command]) -> None:
         now = time.monotonic()
         live: list[Command] = []
-        for command in batch:  # check again, since connecting takes time and changes the generation
+        # Check deadlines and generations now, since connecting takes time and changes the generation.
+        for command in batch:
             if command.deadline <= now:
                 command.reject("timeout")
             elif command.generation not in (None, self.generation):
@@ -314,7 +322,7 @@ class NodeLink:
         return classify(reply) if isinstance(reply, Exception) else Answer(reply)
 
     def _read(self, wire: Any, seconds: float) -> bool:
-        """False if nothing has arrived in time."""
+        """Feed data from the socket to the reply parser. Return False if none arrives within ``seconds``."""
         wire.settimeout(seconds)
         try:
             data = wire.recv(RECEIVE_BYTES)
@@ -330,7 +338,7 @@ class NodeLink:
         return True
 
     def _time_out(self, until: float) -> None:
-        """Fail the batch that was due by ``until``. The connection is kept while another one has time left."""
+        """Fail the batch that was due by ``until``. Keep the connection if another batch still has time left."""
         if all(sent.until <= until for sent in self._sent if sent.command):
             raise TimeoutError
         for sent in self._sent:

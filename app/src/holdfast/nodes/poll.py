@@ -49,7 +49,8 @@ _FULL: tuple[tuple[Any, ...], ...] = (
     ("DBSIZE",),
     ("TIME",),
 )
-#: Enough to tell whether the other region serves. It must not end with HMGET: see ``detection.unreported_lease``.
+#: The commands needed to tell whether the other region serves. HMGET must not come last, because
+#: ``detection.unreported_lease`` identifies clients by their last command.
 _BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), *_FULL[1:3])
 _NOT_ASKED = Failed("not_asked", True)
 
@@ -135,7 +136,7 @@ class RegionNodes:
         return {n: None if clients is None else self._leaseless(clients) for n, clients in self.clients().items()}
 
     def _leaseless(self, clients: list[dict[str, str]]) -> list[str]:
-        # A connection whose last command is AUTH has had no time to give its name.
+        # Skip connections whose last command is AUTH: they have not set their client name yet.
         found = [c for c in clients if c["user"] == self._username and c["name"] != LEASED and c["cmd"] != "auth"]
         return sorted({client["addr"].rpartition(":")[0] for client in found})
 

@@ -57,7 +57,10 @@ def interpret(outcome: Answer | Failed) -> Result:
 
 
 class Nodes:
-    """``notify(event name, fields)`` receives what belongs in the audit log (breaker and guard changes)."""
+    """Sends commands to the region's nodes, and tracks their health and guards.
+
+    ``notify(event name, fields)`` receives breaker changes for the audit log.
+    """
 
     def __init__(
         self,
@@ -79,7 +82,8 @@ class Nodes:
                 now,
                 self._breaker_changed(name),
             )
-        # An AP write can fall back to another node only while it has not been sent, so it waits for a slow one.
+        # Overlap batches in CP mode only. An AP write stays queued while its node is slow, because an unsent write can
+        # safely fall back to another node.
         overlap = settings.mode == "cp"
         self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect, overlap)
         self.grouper = Grouper(self.submit)
@@ -91,7 +95,7 @@ class Nodes:
         self._silent: set[str] = set()
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
-        #: The nodes that had a report of no lease (region/detection.py) at that check.
+        #: The nodes on which, at the last check, workers had reported having no witness lease (region/detection.py).
         self.no_lease: set[str] = set()
         self._refused = dict.fromkeys(self.names, float("-inf"))
         self._jobs: list[tuple[Callable[[], None], str]] = []
@@ -102,7 +106,8 @@ class Nodes:
         self.on_wake: Callable[[float], None] = lambda _now: None
         #: Whether ``on_wake`` must be called every ``BUSY_SEC`` even while all breakers are closed.
         self.keep_awake = False
-        #: Called when a voter reports automatic failover as off, with the ``ticks.boottime`` when the poll was sent.
+        #: Called when a voter reports that automatic failover is off. The argument is the time at which the poll was
+        #: sent (``ticks.boottime``).
         self.on_switch_off: Callable[[float], None] = lambda _sent: None
 
     def expose(self, metrics: Metrics) -> None:
@@ -182,7 +187,7 @@ class Nodes:
         link.submit(command)
 
     def get(self, node: str, key: str, done: Done) -> None:
-        """GET without the guard's check: unlike a script, a replica answers it. Never blocks."""
+        """Send a plain GET, without checking the guard. Replicas answer it, unlike guarded scripts. Never blocks."""
         deadline = time.monotonic() + self._settings.network_timeout_sec
         self._links[node].submit(plain_command(("GET", key), deadline, done))
 
@@ -282,8 +287,11 @@ class Nodes:
         return [name for name in self.names if name in self.full or self._refused[name] > since]
 
     def guard_state(self, node: str) -> str:
-        """member, promoted, recovering, fenced, left, replica, unconfirmed, none, foreign (another node's or
-        region's), or unknown (never seen)."""
+        """Return the node's guard state in one word.
+
+        One of: member, promoted, recovering, fenced, left, replica, unconfirmed, none (no guard), foreign (another
+        node's or region's guard), or unknown (the node has never replied).
+        """
         if node not in self._checked:
             return "unknown"
         guard = self.guards.known(node)

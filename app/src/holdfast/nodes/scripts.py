@@ -20,7 +20,10 @@ class Script:
 
 
 def _read(name: str, included: set[str]) -> str:
-    """A part is included once. It loses its shebang line, so the flags are those of the script that includes it."""
+    """Read a Lua file and expand its includes, each at most once.
+
+    Included files lose their shebang line, so only the outermost script's flags apply.
+    """
     if name in included:
         return ""
     included.add(name)
@@ -107,7 +110,7 @@ LEASE_KEY = "holdfast:lease"
 COLLECTOR_KEY = "holdfast:collector"
 CP_STATE = "holdfast:cp"
 HEARTBEAT = "holdfast:heartbeat"
-#: The only key on the witness, and on no node.
+#: The witness's only key. Nodes do not have it.
 WITNESS = "holdfast:witness"
 
 
@@ -125,10 +128,10 @@ def ap_key(key: str) -> str:
 
 
 def limit_key(counter: str) -> str:
-    """One window of one client's rate limit."""
+    """The Redis key that counts one client's requests in one rate limit window."""
     return f"holdfast:limit:{counter}"
 
 
 def session_key(identity: str) -> str:
-    """The record of one session, on its home node."""
+    """The Redis key of a session's record, which is stored on the session's home node."""
     return f"holdfast:session:{identity}"

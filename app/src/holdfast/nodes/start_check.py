@@ -19,7 +19,7 @@ from .command import Answer, Failed, Outcome
 from .guard import Guard, membership_mismatch
 from .links import Links
 
-#: How long to wait for the first node: the nodes may be starting with us.
+#: How long to wait for any node to respond, since the nodes may be starting at the same time as this process.
 WAIT_SEC = 10.0
 PAUSE_SEC = 0.3
 _GUARD = ("HMGET", scripts.GUARD, "state", "region", "node", "region_epoch", "membership_epoch", "incarnation", "nodes")
@@ -59,7 +59,10 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
 
 
 def _refuse_if_armed(links: Links, guards: Mapping[str, Guard], seconds: float) -> None:
-    """Without WITNESS a process takes no lease, so it would go on serving after the standby has taken over."""
+    """Raise SettingsError if automatic failover is armed. Called when WITNESS is not set.
+
+    Such a process takes no lease, so it would keep serving after the standby has taken over.
+    """
     outcomes = links.plain([(node, ("HGET", scripts.GUARD, "failover")) for node in guards], seconds).wait()
     texts = {n: o.value.decode() for n, o in zip(guards, outcomes, strict=True) if isinstance(o, Answer) and o.value}
     newest = switch.latest(texts.values())

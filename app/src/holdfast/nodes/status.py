@@ -43,7 +43,7 @@ class Status:
     restored_to: str = ""
     #: The region epoch at which the whole region's data was last rolled back (region/adoption.py), or 0.
     history: int = 0
-    #: The previous ``history``, while the node is marked for such a rollback but not yet promoted.
+    #: The previous ``history``, kept while the node is marked for a region restore but not yet promoted.
     history_before: int | None = None
     #: The region epoch at which the node was promoted. None if it never was, or has been rebuilt from empty since.
     promoted_epoch: int | None = None
@@ -57,7 +57,8 @@ class Status:
     switchover: str = ""
     #: Changes each time that the node stops being a replica.
     replication_id: str = ""
-    #: The period in which no worker had a lease, on the primary's clock (region/detection.py).
+    #: The start and end of the period in which no worker had a witness lease, in ms on the primary's clock
+    #: (region/detection.py).
     no_lease: tuple[int, int] | None = None
 
     @property
@@ -81,7 +82,7 @@ class Status:
 
     @property
     def served_at(self) -> int:
-        """The region epoch at which its data was last written by the service; 0 without a guard."""
+        """The region epoch at which the service last wrote to this node, or 0 if it has no guard."""
         if self.guard is None:
             return 0
         # A restore sets the state to *recovering* but keeps ``fenced_from``.
@@ -129,7 +130,7 @@ def majority(count: int) -> int:
 
 
 def serving_epoch(own: Statuses, region: str) -> int:
-    """The highest region epoch at which a node of ``region`` votes; 0 if none does. Its fence may be higher."""
+    """The highest region epoch at which a node of ``region`` votes, or 0. Fenced nodes may have a higher epoch."""
     held = [s.own_guard(region, n) for n, s in own.items()]
     return max((g.region_epoch for g in held if g is not None and g.state in VOTING), default=0)
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 
 class Switch(NamedTuple):
-    """Ordered by ``term``; within a term, off wins.
+    """One setting of the automatic failover switch. The higher ``term`` wins; within a term, off wins.
 
     It applies only to the node ``incarnation`` that it was written to, so a restore cannot revive an old setting.
     """
@@ -22,7 +22,7 @@ UNSET = Switch(0, True)
 
 
 def parse(text: str) -> Switch:
-    """From the guard's field, as region_switch.lua writes it."""
+    """Parse the guard's ``failover`` field, which region_switch.lua writes."""
     words = text.split()
     return Switch(int(words[1]), words[0] == "off", words[2]) if len(words) == 3 and words[1].isdigit() else UNSET
 

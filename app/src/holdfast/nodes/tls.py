@@ -15,7 +15,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 RECEIVE_BYTES = 65536
-#: A TLS record holds 16 KiB; more at once only makes the copies larger.
+#: How much to encrypt at a time. A TLS record holds only 16 KiB, so larger chunks would just mean larger copies.
 SEND_BYTES = 65536
 SMALL_BYTES = 8192
 Result = TypeVar("Result")
@@ -24,8 +24,8 @@ Result = TypeVar("Result")
 class TlsSocket:
     """A TLS client on a connected socket, with the few methods redis-py and our link need.
 
-    Timeouts are the socket's own and raise TimeoutError, a broken connection raises OSError, and the peer's end of
-    the stream reads as ``b""``, whether it was announced or not. Not thread-safe.
+    The socket's timeout applies and raises TimeoutError. A broken connection raises OSError. End of stream reads as
+    ``b""``, with or without a TLS close_notify. Not thread-safe.
     """
 
     def __init__(self, connected: socket.socket, context: ssl.SSLContext, host: str) -> None:
@@ -107,7 +107,10 @@ class TlsSocket:
 
 
 def client_context(ca_file: str | None, cert_file: str | None, key_file: str | None) -> ssl.SSLContext:
-    """TLS 1.2 or newer, only certificates of this CA, host names checked. Raises OSError when a file cannot be used."""
+    """Build a context that requires TLS 1.2 or newer, trusts only the given CA and checks host names.
+
+    Raises OSError if a file cannot be used.
+    """
     context = ssl.create_default_context(cafile=ca_file)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     if cert_file:

@@ -34,7 +34,10 @@ OK, UNREACHABLE_NODE, DATA_WITHOUT_GUARD, WRONG_NODE, OTHER_REGION = 0, 3, 4, 5,
 
 @dataclass(slots=True)
 class NodeState:
-    """One inspected node. ``state``: its guard's, or blank, data_without_guard, foreign, duplicate or unreachable."""
+    """One inspected node.
+
+    ``state`` is its guard's state, or one of blank, data_without_guard, foreign, duplicate, replica and unreachable.
+    """
 
     state: str
     reason: str = ""
@@ -42,7 +45,7 @@ class NodeState:
     clock_ms: int = 0
     stamped: bool = False
     guard: Guard | None = None
-    #: This run added the membership to its guard.
+    #: Whether this run added the membership to the node's guard.
     recorded: bool = False
 
 
@@ -54,7 +57,7 @@ class Report:
     messages: list[str] = field(default_factory=list)
 
     def as_json(self) -> dict[str, Any]:
-        """With --check, "changed" says whether anything would change."""
+        """Return the report for JSON output. With --check, "changed" says whether anything would change."""
         nodes: dict[str, Any] = {}
         for name, node in self.nodes.items():
             nodes[name] = {"state": node.state, "stamped": node.stamped and not self.check}

@@ -35,7 +35,7 @@ from .plan import (
 )
 
 PROGRESS_INTERVAL_SEC = 1.0
-#: The output counts all keys in doubt, but lists only this many.
+#: How many possibly deleted keys (repair/doubt.py) the output lists. Its count includes all of them.
 MAX_LISTED_KEYS = 20
 
 
@@ -51,7 +51,7 @@ class EventPrinter:
         if self._human:
             shown = (
                 f"{k} {printable(v) if isinstance(v, str) else v}" for k, v in fields.items()
-            )  # a list's repr escapes by itself
+            )  # only strings need escaping: a list's repr already escapes control characters
             text = f"{event.lower().replace('_', ' ')}: " + ", ".join(shown)
         else:
             text = json.dumps({"event": event, **fields})
@@ -87,7 +87,7 @@ def merge_all(merge: ApMerge, target: str, origins: list[str], events: EventPrin
 
 
 class RepairCommand:
-    """``hide`` pseudonymizes a key before it is printed (``Audit.hide``)."""
+    """Runs `holdfast repair`. ``hide`` pseudonymizes a key before it is printed (``Audit.hide``)."""
 
     def __init__(self, settings: NodeSettings, hide: Callable[[str], str] = str) -> None:
         self._hide = hide

@@ -20,7 +20,10 @@ ATTEMPTS = 5
 
 
 def doubtful(guards: dict[str, Guard], floor: str, intact: frozenset[str]) -> Steps[list[str]]:
-    """Return the sorted keys in doubt. Call it before copying anything. ``intact``: the valid nodes, if any."""
+    """Return the possibly deleted keys, sorted.
+
+    Call this before copying anything. ``intact`` names the members whose data is intact, if any.
+    """
     found: set[str] = set()
     for source in guards:
         if floor and source not in intact:

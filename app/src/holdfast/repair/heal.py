@@ -80,7 +80,7 @@ from .plan import (
     valid,
 )
 
-#: A copy asks for its next page only while fewer requests than this are waiting, which bounds its memory.
+#: ``copy_all`` requests its next page only while fewer requests than this are waiting, which bounds its memory use.
 WINDOW = 4
 #: The number of attempts for a step when nodes change or fail to reply.
 ATTEMPTS = 5
@@ -164,7 +164,10 @@ def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> S
 
 
 def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozenset[str]) -> Steps[int]:
-    """Step 2. Returns the epoch that a majority of ``names``, all valid and none of ``without``, has reached."""
+    """Step 2: raise the membership epoch on a majority of ``names``, and return the new epoch.
+
+    Only valid nodes that are not in ``without`` count.
+    """
     goal = 0
     for _attempt in range(ATTEMPTS):
         states = yield from inspect_nodes(names)
@@ -282,7 +285,7 @@ def copy_all(target: str, guard: Guard, source: str, source_guard: Guard, progre
         replies = yield [*sent]
         for (node, step), reply in zip(sent, replies, strict=True):
             match step, reply:
-                case Page(), Rows() if run_id not in ("", reply.run_id):  # restarted: the cursor is void
+                case Page(), Rows() if run_id not in ("", reply.run_id):  # the source restarted, so rescan
                     cursor, run_id, restarts = "0", "", restarts + 1
                 case Page(), Rows():
                     cursor, run_id = None if reply.cursor == "0" else reply.cursor, reply.run_id
@@ -313,7 +316,10 @@ def copy_all(target: str, guard: Guard, source: str, source_guard: Guard, progre
 
 
 def readmit(target: str, healed: Healed, names: tuple[str, ...], region: str) -> Steps[Guard]:
-    """Step 4. Return the target's *member* guard, following any concurrent raise of the others' epoch."""
+    """Step 4: make the target a *member* and return its guard.
+
+    If the other nodes' epoch is raised meanwhile, raise the target's to match.
+    """
     current = healed.guard
     for _attempt in range(ATTEMPTS):
         states = yield from inspect_nodes(names)

@@ -104,7 +104,10 @@ def heal_all(
 
 
 def readmit_all(guards: dict[str, Guard], peer_epoch: int = 0) -> Steps[dict[str, Guard]]:
-    """Step 3. ``peer_epoch`` is the highest region epoch seen in the other region."""
+    """Step 3: move the nodes to a new region epoch, then make them members.
+
+    The new epoch also exceeds ``peer_epoch``, the highest seen in the other region.
+    """
     raised = {n: replace(g, region_epoch=max(g.region_epoch, peer_epoch) + 1) for n, g in guards.items()}
     members = {n: replace(g, state=MEMBER) for n, g in raised.items()}
     for before, after in ((guards, raised), (raised, members)):

@@ -125,15 +125,15 @@ class Change(ABC):
 
     @abstractmethod
     def fill_ap(self, node: str, guard: Guard, claim: Claim) -> None:
-        """Give a node that is about to join the AP data of the others."""
+        """Copy the members' AP data to a node that is about to join."""
 
     @abstractmethod
     def hand_over_ap(self, node: str, guard: Guard, claim: Claim) -> None:
-        """Give the AP data of a node that has left to each of the others."""
+        """Copy a removed node's AP data to each remaining member."""
 
     @abstractmethod
     def moved(self, members: tuple[str, ...], epoch: int) -> None:
-        """Called after the epoch is raised. Waits for requests that this rejected to be retried."""
+        """Called after the epoch is raised. Pauses so that requests rejected because of the change can be retried."""
 
     def steps(self) -> Steps[None]:
         """Run until the region has the wanted members and they hold all data of removed nodes. Raises Stopped."""
@@ -150,7 +150,10 @@ class Change(ABC):
             yield from self.switch(claim, transitions[0])
 
     def claim(self) -> Steps[Claim]:
-        """Step 1. A lost reply counts as a failure, because another run may have made the same change."""
+        """Step 1: raise every member's membership epoch.
+
+        A lost reply counts as a failure, because another run may have made the same change.
+        """
         for _attempt in range(ATTEMPTS):
             states = yield from inspect_nodes(self.goal.required)
             members = members_of(states, self.goal)

@@ -16,12 +16,12 @@ from .membership import Change, Claim, Goal, members_of
 from .merge_ap import ApMerge, MergeFailed
 from .plan import Code, Progress, Stopped, inspect_nodes, raise_interrupted, valid
 
-#: The pause after each guard change, so that no request is hit by two of them.
+#: The pause after each guard change, so that no client request is interrupted by two changes.
 PAUSE_SEC = 1.0
 
 
 class MembersCommand(Change):
-    """Raises SettingsError if the requested membership is invalid."""
+    """Runs `holdfast members`. The constructor raises SettingsError if the requested membership is invalid."""
 
     def __init__(self, settings: NodeSettings, wanted: Sequence[str], without: Sequence[str]) -> None:
         goal = Goal(settings.region, tuple(settings.nodes), settings.changing, frozenset(wanted), frozenset(without))

@@ -87,7 +87,7 @@ class ApMerge:
         now = int(self._call(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])[1])
         head = self._call(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1]
         merged = self._copy_all(origin, origin_guard, progress)
-        # A moved cursor means that the zone's replicator has merged this origin already.
+        # Ignore a failed swap: it means that the zone's replicator has already merged this origin.
         self._move_cursor(
             self._target,
             self._guard,
@@ -110,7 +110,7 @@ class ApMerge:
             raise MergeFailed("its data predates a tombstone collection and would resurrect deleted keys")
         self._mark = target_marks.mark
         merged = self._copy_all(origin, origin_guard, progress)
-        for _attempt in range(5):  # the zone's replicator moves it too
+        for _attempt in range(5):  # retry, because the zone's replicator also updates this position
             _guard, now, *_, peers = self._call(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])
             last = str(Position(origin_guard.incarnation, head, int(now)))
             if self._move_cursor(self._target, self._guard, origin, raw_position(peers, origin), last):
@@ -150,7 +150,10 @@ class ApMerge:
         return Marks.parse(self._call(node, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:])
 
     def _copy(self, origin: str, origin_guard: Guard, part: str, progress: Callable[[int], None], merged: int) -> int:
-        """Each page is applied while the next one is read."""
+        """Copy the origin's "values" or "parked" entries, and return ``merged`` plus their number.
+
+        Each page is applied while the next one is read.
+        """
         keys, run_id = [scripts.GUARD, scripts.PARKED], b""
         scanned = self._nodes.ask(origin, scripts.AP_SCAN, keys, [0, part])
         while True:

@@ -52,8 +52,8 @@ class SwapGuard:
     Becoming *recovering* also resets the node's AP replication positions and aborts any collection on it. The fresh
     incarnation becomes the batch ID, so that only this repair can vouch for stores below the floor.
 
-    ``history``: the sources' restore epoch, to which the node's own is raised.
-    ``batch``: unless None, this must still be the node's last collection batch, whose lock is then released.
+    ``history`` is the region epoch of the sources' last restore. The node's own record of it is raised to match.
+    If ``batch`` is given, the swap requires that it is still the node's last collection batch, and releases its lock.
     """
 
     expected: Guard | None
@@ -80,7 +80,7 @@ class Compare:
 
 @dataclass(frozen=True, slots=True)
 class Fetch:
-    """Read the registers of a prefix of ``keys``: at least one, and as many as fit a size limit."""
+    """Read the registers of the first few ``keys``: at least one, and as many as fit a size limit."""
 
     guard: Guard
     keys: tuple[str, ...]
@@ -88,7 +88,10 @@ class Fetch:
 
 @dataclass(frozen=True, slots=True)
 class Merge:
-    """Store each fetched register, vouched for by the guard's incarnation. Fails if any store is rejected."""
+    """Store fetched registers, even below the node's floor. Fails if any store is rejected.
+
+    The guard's incarnation is sent as ``Store.vouched`` (cp/contract.py), which lifts the floor check.
+    """
 
     guard: Guard
     registers: Packed
@@ -107,11 +110,11 @@ class NodeState:
     guard: Guard | None
     empty: bool
     run_id: str
-    #: The garbage collection floor: the highest tag that a collection has named on this node.
+    #: The garbage collection floor: the highest tag in any collection batch on this node.
     floor: str = ""
-    #: The region epoch of its last point-in-time restore (region/adoption.py), or 0.
+    #: The region epoch of the node's last point-in-time restore (region/adoption.py), or 0.
     history: int = 0
-    #: A promotion or adoption marked it *recovering*, but never made it a voter.
+    #: Whether a promotion or region restore marked the node *recovering*, but never made it a voter.
     marked: bool = False
     #: The last collection batch that locked the node.
     batch: str = ""
@@ -239,7 +242,7 @@ def top_region_epoch(states: dict[str, NodeState], region: str) -> int:
 
 
 def raise_interrupted(voters: dict[str, Guard], names: tuple[str, ...]) -> bool:
-    """Whether an interrupted raise left enough valid nodes but no majority at any epoch, which blocks all quorums."""
+    """Whether an interrupted epoch raise blocks all quorums: enough nodes are valid, but no epoch has a majority."""
     epochs = Counter(g.membership_epoch for g in voters.values())
     return len(voters) >= majority(names) and max(epochs.values()) < majority(names)
 

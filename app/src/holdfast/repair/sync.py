@@ -32,7 +32,10 @@ def sync_voters(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
 
 
 def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Rows, list[str]]]:
-    """A page of ``source``, and those of its keys that are older on another node. The others get its promises."""
+    """Read a page of ``source``, and copy its promises to the other voters.
+
+    Return the page, and those of its keys that are older or missing on another voter.
+    """
     others = {n: g for n, g in voters.items() if n != source}
     for _attempt in range(ATTEMPTS):
         (page,) = yield [(source, Page(voters[source], cursor))]

@@ -3,7 +3,8 @@
 -- include _kind
 -- include _index
 
--- Is version a older than version b? The head has a fixed width; origins are compared by bytes (Lua's < uses the locale).
+-- Whether version a is older than version b. The epoch and timestamp have a fixed width. Origins are compared byte by
+-- byte, because Lua's < depends on the locale.
 local function older(a, b)
   local ha, hb = string.sub(a, 1, 25), string.sub(b, 1, 25)
   if ha ~= hb then return ha < hb end
@@ -19,7 +20,7 @@ local function version_ms(version)
   return tonumber(string.sub(version, 10, 21), 16)
 end
 
--- The node's clock never falls behind a version it holds.
+-- Raise the node's hybrid logical clock (HLC) to at least hlc, so that it is never behind a stored version.
 local function raise_hlc(state_key, hlc)
   local held = redis.call('HGET', state_key, 'hlc')
   if not held or held < hlc then redis.call('HSET', state_key, 'hlc', hlc) end

@@ -1,6 +1,7 @@
 -- The key index for listings: one sorted set of key names per mode. Keys are accessed by name (one server, no cluster).
--- The field index of holdfast:cp says whether this node keeps one: absent in data format 1, a cursor while index_build
--- runs, then 'complete'. The node decides and not the caller, so instances still on format 1 keep the index complete.
+-- The `index` field of holdfast:cp says whether this node keeps an index. It is absent in data format 1, a cursor while
+-- index_build runs, and then 'complete'. Scripts follow this field and not the caller's settings, so writes from app
+-- instances that are still on format 1 are indexed too.
 
 local index_mark
 
@@ -10,7 +11,7 @@ local function index_state()
 end
 
 -- Call these with the Redis key ('cp:...' or 'ap:...') when its version field is created, and when it is removed.
--- A CP key is also indexed while it has only a promise: a listing must not call it absent under an open ballot.
+-- A CP key that has only a promise is indexed too, so that a listing does not report it absent during a ballot.
 local function index_add(key)
   if index_state() then redis.call('ZADD', 'holdfast:index:' .. string.sub(key, 1, 2), 0, string.sub(key, 4)) end
 end
@@ -19,7 +20,8 @@ local function index_remove(key)
   if index_state() then redis.call('ZREM', 'holdfast:index:' .. string.sub(key, 1, 2), string.sub(key, 4)) end
 end
 
--- Up to count names of a mode ('cp' or 'ap') in byte order, between the bounds of listing.py. nil until the index is complete.
+-- Return up to `count` key names of a mode ('cp' or 'ap') in byte order, or nil if the index is incomplete. `from` and
+-- `to` come from listing.bounds.
 local function index_range(mode, from, to, count)
   if index_state() ~= 'complete' then return nil end
   return redis.call('ZRANGE', 'holdfast:index:' .. mode, from, to, 'BYLEX', 'LIMIT', 0, count)

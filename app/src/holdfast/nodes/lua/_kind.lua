@@ -1,4 +1,5 @@
--- The stored field k: a letter and optional attributes, see kinds.py. A missing field (false) is neither kind.
+-- Helpers for a key's kind, stored in its field `k`: 'v' (value) or 'd' (tombstone), then optional attributes (see
+-- kinds.py). A missing field (false) is neither a value nor a tombstone.
 
 local function is_value(kind)
   return kind and string.byte(kind) == 118

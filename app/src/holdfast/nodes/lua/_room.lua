@@ -6,8 +6,8 @@ local VALUE_RESERVE, TOMBSTONE_RESERVE = 0.05, 0.10
 
 local used_memory, max_memory
 
--- Memory is measured once per call, as Redis does, but minus this request's arguments and query buffer. Otherwise a
--- large batch would always be rejected because of its own size.
+-- Whether memory use is within maxmemory plus the fraction `reserve`. Like Redis, this measures once per script call.
+-- It subtracts this request's arguments and query buffer, or a large batch would always be rejected for its own size.
 local function has_room(reserve)
   if not used_memory then
     local info = redis.call('INFO', 'memory')
@@ -15,7 +15,7 @@ local function has_room(reserve)
     used_memory, max_memory = field('used_memory') - field('mem_not_counted_for_evict'), field('maxmemory')
     if max_memory > 0 and used_memory > max_memory then
       for i = 1, #ARGV do used_memory = used_memory - 2 * #ARGV[i] end
-      -- Since 7.4, used_memory includes Lua's heap, which holds two more copies.
+      -- Since Redis 7.4, used_memory includes Lua's heap, which holds two more copies of the arguments.
       if redis.REDIS_VERSION_NUM >= 0x070400 then used_memory = used_memory - field('used_memory_vm_eval') end
     end
   end

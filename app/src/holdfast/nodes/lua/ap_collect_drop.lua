@@ -2,9 +2,10 @@
 -- include _guard
 -- include _kind
 -- include _index
--- AP collection: remove the tombstones and expiring values that still have exactly the given version. KEYS: guard, AP
--- state, then the value's key of each. ARGV[7]: the batch's mark, which this node must have; ARGV[8...]: the versions,
--- then the safe mark (ap/collect.py). That is stored as '<done> <safe>', and is void once anything else has raised done.
+-- AP collection: remove the tombstones and expiring values that still have exactly the given version.
+-- KEYS: guard, AP state, then each entry's key.
+-- ARGV[7]: the batch's mark, which this node must have reached. ARGV[8...]: the versions, then the safe mark
+-- (ap/collect.py). The safe mark is stored as '<done> <safe>', so that it is ignored once another script raises `done`.
 -- Returns {'OK', number removed} or {'LATE', mark}.
 local refusal = guard_refusal()
 if refusal then return refusal end

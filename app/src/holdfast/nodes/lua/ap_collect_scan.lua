@@ -1,8 +1,9 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _ap
--- AP collection, on any node: one page of old tombstones and expired values. KEYS: guard, AP state.
--- ARGV[7..10]: SCAN cursor, COUNT, the grace in ms, and the HLC up to which expired values need not wait for it ('' for none).
+-- AP collection, on any node: scan one page for old tombstones and expired values. KEYS: guard, AP state.
+-- ARGV[7..9]: SCAN cursor, COUNT, the grace period in ms.
+-- ARGV[10]: the HLC up to which expired values are exempt from the grace period ('' for none).
 -- Returns {'OK', next cursor, tombstones and expired values seen, {key, version, kind, ...} of the collectable ones}.
 local refusal = guard_refusal()
 if refusal then return refusal end

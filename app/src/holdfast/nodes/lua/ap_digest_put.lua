@@ -1,6 +1,6 @@
 #!lua
 -- include _guard
--- Divergence, on the zone's node: keep its digest of one cycle for the other zones. KEYS: guard, digests.
+-- Divergence check: store this node's digest for one cycle, for the other zones to read. KEYS: guard, digests.
 -- ARGV[7..9]: cycle, digest, the oldest cycle to keep. Returns {'OK'}.
 local refusal = guard_refusal()
 if refusal then return refusal end

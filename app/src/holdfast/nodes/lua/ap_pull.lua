@@ -12,7 +12,7 @@ local head = redis.call('HGET', KEYS[3], 'seq') or '0'
 local count, bytes, after, first, flat, chunk = 0, 0, ARGV[1], '', {}, 16
 local most, budget, n = tonumber(ARGV[2]), tonumber(ARGV[3]), 0
 while count < most and bytes < budget do
-  -- Small chunks while values are large: one may be a megabyte.
+  -- Read in small chunks until the values prove to be small, because one value may be a megabyte.
   local part = redis.call('XRANGE', KEYS[2], '(' .. after .. '-0', '+', 'COUNT', math.min(chunk, most - count))
   if #part == 0 then break end
   for _, entry in ipairs(part) do

@@ -3,10 +3,12 @@
 -- include _clock
 -- include _kind
 -- include _session
--- AP read. KEYS: guard, value, AP state, peers, parked. Returns {'OK', version, kind, value, this node's clock in ms, its last
--- sequence number, {origin, 'incarnation sequence caught-up-ms', ...}, number of parked entries, 1 if the session was
--- prolonged, its fields}; version '' if never written. The session is KEYS[6], its time to live in ms ARGV[7].
--- An expired value is returned as a tombstone but left as it is: a stored tombstone could beat a renewal in another zone.
+-- AP read. KEYS: guard, value, AP state, peers, parked. With a session, KEYS[6] is its record and ARGV[7] its TTL in
+-- ms.
+-- Returns {'OK', version ('' if never written), kind, value, this node's clock in ms, its last sequence number,
+-- {origin, 'incarnation sequence caught-up-ms', ...}, number of parked entries, 1 if the session was renewed, the
+-- session's fields}.
+-- An expired value is reported as a tombstone, but none is stored: it could overwrite a renewal made in another zone.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local r = redis.call('HMGET', KEYS[2], 'ver', 'k', 'v')

@@ -3,10 +3,11 @@
 -- include _ap
 -- include _room
 -- include _apply
--- Replication, on the reader: apply a batch of one origin's outbox as ap_pull packed it and move the cursor, in one
--- step. KEYS: guard, peers, AP state, parked; touches ap:* keys by name (one server, no cluster).
+-- Replication, on the receiving node: atomically apply a batch from ap_pull and advance the cursor for its origin.
+-- KEYS: guard, peers, AP state, parked. Also accesses ap:* keys by name (one server, no cluster).
 -- ARGV[7..11]: origin; the record expected in peers ('' for none); the new record 'incarnation sequence caught-up-ms';
--- largest drift in ms; the batch. Nothing is ever added to the outbox here: only an origin emits, so there are no loops.
+-- maximum clock drift in ms; the batch.
+-- Replicated entries are not added to this node's outbox, so replication cannot loop.
 -- Returns what ap_apply returns.
 local refusal = guard_refusal()
 if refusal then return refusal end

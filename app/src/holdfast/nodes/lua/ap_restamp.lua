@@ -1,7 +1,7 @@
 #!lua
 -- include _guard
 -- include _ap
--- On their origin, give future-dated entries new versions from its corrected clock.
+-- Give future-dated entries new versions. Runs on the node that wrote them, after its clock has been corrected.
 -- KEYS: guard, outbox, AP state, parked. Also accesses ap:* keys by name (one server, no cluster).
 -- ARGV[7..8]: maximum clock drift in ms; number of rows. Then per row: key, future-dated version, kind, value.
 -- Returns {'OK', {new version, overwritten version, ...}}.

@@ -1,9 +1,10 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _ap
--- Apply parked entries whose time has come. KEYS: guard, AP state, parked. ARGV[7..9]: largest drift in ms, HSCAN
--- cursor, COUNT. Touches ap:* keys by name (one server, no cluster). Returns {'OK', next cursor, number applied}.
--- It only moves data, and parked entries hold up the collection of tombstones: so it runs on a full node.
+-- Apply parked entries that are no longer future-dated.
+-- KEYS: guard, AP state, parked. Also accesses ap:* keys by name (one server, no cluster).
+-- ARGV[7..9]: maximum clock drift in ms, HSCAN cursor, COUNT. Returns {'OK', next cursor, number applied}.
+-- This runs even on a full node, because it only moves data, and parked entries block the collection of tombstones.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local limit = now_ms() + tonumber(ARGV[7])

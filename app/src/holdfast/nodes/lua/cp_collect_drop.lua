@@ -3,7 +3,8 @@
 -- include _index
 -- Collection: remove registers that still hold exactly the given tag, and end the batch's lock. KEYS: guard, CP state,
 -- registers. ARGV[7]: the batch; ARGV[8...]: the tag of each register. Returns {'OK', number removed}.
--- A promise up to that tag goes too, also where the register never arrived: the floor stands in for it. A larger one stays.
+-- Promises up to that tag are removed too, even if the key has no register here, because the floor now rejects the same
+-- ballots. Larger promises are kept.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local removed = 0

@@ -2,7 +2,8 @@
 -- include _guard
 -- Collection: lock this node for a batch and raise its floor. KEYS: guard, CP state. ARGV[7..9]: the batch's id, the largest
 -- tag of the batch, the id of a batch whose lock may be taken over ('' for none).
--- While it is locked the node takes no vouched store. Returns {'OK'} or {'BUSY', the batch that holds the lock}.
+-- While locked, the node refuses to create keys at or below its floor, even for a vouched store (cp/collect.py).
+-- Returns {'OK'} or {'BUSY', the batch that holds the lock}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local c = redis.call('HMGET', KEYS[2], 'floor', 'batch', 'locked')

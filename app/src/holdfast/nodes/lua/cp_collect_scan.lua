@@ -2,10 +2,11 @@
 -- include _guard
 -- include _clock
 -- include _kind
--- Collection, on the zone's own node: one page of CP keys. KEYS: guard, CP state. ARGV[7..10]: SCAN cursor, COUNT, the
--- tombstone grace in ms, and the time in ms up to which sealed tombstones may go (cp/collect.py).
--- Returns {'OK', next cursor, locked batch ('' if none), tombstones seen on this page, {key, tag, ...} those to collect,
--- {key, tag, ...} expired keys that are not sealed, {key, promise, ...} old promises above the tag}.
+-- CP collection, on the zone's own node: scan one page of keys. KEYS: guard, CP state.
+-- ARGV[7..10]: SCAN cursor, COUNT, the tombstone grace period in ms, and the time in ms up to which sealed tombstones
+-- may be collected early (cp/collect.py).
+-- Returns {'OK', next cursor, the batch holding the lock ('' if none), number of tombstones seen, {key, tag, ...} of
+-- collectable tombstones, {key, tag, ...} of unsealed expired keys, {key, promise, ...} of abandoned ballots}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local now = now_ms()
@@ -17,7 +18,7 @@ local horizon = string.format('%016x', tonumber(ARGV[10]))
 local function counter(tag) return string.sub(tag, 10, 25) end
 local function is_sealed(tag) return string.sub(tag, 43, 43) == 'e' end
 
--- A delete is a version of its own, whereas expiry keeps the value's.
+-- Whether the tombstone keeps an earlier version, as one left by expiry does. A delete gets a new version.
 local function keeps_version(tag, kind)
   local version = string.match(kind, '^d l=([^,]+)')
   return version and #version == #tag and version ~= tag

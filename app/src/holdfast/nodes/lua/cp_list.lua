@@ -4,7 +4,7 @@
 -- include _index
 -- One page of CP registers in key order, tombstones and promises included.
 -- KEYS[1] guard; reads cp:* keys by name (one server, no cluster).
--- ARGV[7..10]: the two bounds (listing.py), the most keys, and the bytes of values at which the page ends (0: no values).
+-- ARGV[7..10]: the two bounds (listing.py), maximum keys, value bytes at which the page ends (0: omit values).
 -- Returns {'OK', 1 if more keys follow, clock in ms, {key, tag, kind, promise, value, ...}} or {'UNINDEXED'}.
 local refusal = guard_refusal()
 if refusal then return refusal end

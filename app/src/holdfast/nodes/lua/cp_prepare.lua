@@ -3,9 +3,10 @@
 -- include _clock
 -- include _index
 -- include _room
--- Phase 1 of one ballot or many (cp/ballot.py, nodes/group.py). KEYS: guard, CP state, registers. ARGV[7...]: for each register
--- the ballot, which becomes its promise if it is above its tag, its promise and the node's floor. On a full node a promise gets
--- the room of a tombstone, so that keys still expire and conditional deletes work.
+-- The prepare phase of one or more ballots (cp/ballot.py, nodes/group.py). KEYS: guard, CP state, registers.
+-- ARGV[7...]: one ballot per register. It is promised if it is above the register's tag, the current promise and the
+-- node's floor. On a full node, promises may use the memory reserve for tombstones, so that keys still expire and
+-- conditional deletes work.
 -- Returns {'OK', then per register: tag, kind, value, the previous maximum of tag, promise and floor, the floor, clock
 -- in ms}. A refused ballot gets no value. The tag 'LATER' means that nothing was promised, because the reply is already
 -- large or the node is full; request that register separately.

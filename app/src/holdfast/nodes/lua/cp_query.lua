@@ -2,11 +2,14 @@
 -- include _guard
 -- include _clock
 -- include _kind
--- CP phase 1, for one operation or many (nodes/group.py). KEYS: guard, CP state, registers. ARGV[7...]: for each register 'tag',
--- 'clock', 'value' or 'held'.
--- Returns {'OK', and for each register tag, kind, value}; the tag is '' if there is no such register. For 'tag' and 'clock' it
--- is the largest of the register's, its promise and the node's floor (a new write must be above all); for 'held' the register's alone.
--- For 'clock', and for a value that expires or is below its promise, the tag is followed by ' <promise> <clock in ms>'.
+-- CP phase 1: query one or more registers (nodes/group.py). KEYS: guard, CP state, registers.
+-- ARGV[7...]: what to read from each register:
+-- - 'value': its tag, kind and value.
+-- - 'held': its tag only.
+-- - 'tag' or 'clock': the maximum of its tag, its promise and the node's floor, which a new write must exceed.
+-- Returns {'OK', then per register: tag, kind, value}, with '' for anything missing or not requested.
+-- ' <promise> <clock in ms>' is appended to the tag for 'clock' (with an empty promise), and for 'value' if the value
+-- has a TTL or the promise is above the tag.
 -- The tag 'LATER' means that the reply is already too large; request that register separately.
 local refusal = guard_refusal()
 if refusal then return refusal end

@@ -2,12 +2,15 @@
 -- include _guard
 -- include _index
 -- include _kind
--- CP phase 2, for one operation or many (nodes/group.py): keep the larger tag. KEYS: guard, CP state, registers. ARGV[7...]: for
--- each register tag, kind (see _kind), value, and the batch under which somebody vouched that the key was not collected ('' for none).
+-- CP phase 2: store one or more registers (nodes/group.py), each only if its tag is larger than the stored tag.
+-- KEYS: guard, CP state, registers. ARGV[7...], per register: tag, kind (see _kind), value, and the batch ID with which
+-- the caller vouches that the key was not collected ('' for none; see cp/registers.py).
 -- Tags are fixed-width hexadecimal, so the text order is the tag order in every locale.
--- Returns {'OK', and for each register the tag now held, its promise, and the node's floor if a larger tag was held, else ''};
--- the same tag twice is a no-op. The promise is only reported: the caller counts (cp/ballot.py). Without the key a tag at or
--- below the node's floor is refused: 'FLOOR', floor, the node's last batch of collection, '' while one is running.
+-- Returns {'OK', then per register: the tag now held, its promise, the node's floor if a larger tag was held or else
+-- ''}.
+-- Repeating a store has no effect. Promises are only reported here; the caller enforces them (cp/ballot.py).
+-- If the key is missing, an unvouched tag at or below the floor is refused. That register's three fields are then
+-- 'FLOOR', the floor, and the ID of the node's last collection batch ('' while one is running).
 local refusal = guard_refusal()
 if refusal then return refusal end
 local out, n, c = {'OK'}, 1, nil

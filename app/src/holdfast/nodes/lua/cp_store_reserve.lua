@@ -1,8 +1,9 @@
 #!lua flags=allow-oom
 -- include _room
 -- cp_store for one register on a full node: a tombstone, or a value that a read must write back before it can answer.
--- Beyond the reserve it still takes a store that needs no memory. A ballot that was promised here may also finish, unless it
--- brings a larger value; otherwise the key would stay unreadable.
+-- Once the memory reserve is used up, two kinds of store are still accepted: one that needs no extra memory, and one
+-- from a ballot promised here, provided that the value does not grow. An unfinished ballot would leave the key
+-- unreadable.
 local function fits_in_place(tag, kind, value)
   local held_tag, held_kind, held_value, promise = unpack(redis.call('HMGET', KEYS[3], 't', 'k', 'v', 'p'))
   local growth = #value - #(held_value or '')

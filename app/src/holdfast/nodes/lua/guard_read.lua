@@ -1,9 +1,10 @@
 #!lua flags=allow-oom
 -- include _room
--- The node's guard as it is. KEYS[1] guard. Returns {'OK', state, region, node, region epoch, membership epoch,
--- incarnation, the region's nodes as recorded, the server's run id, the run id that was confirmed, 1 if the node is
--- full, 1 if its failover switch is off, 1 if it has a report of no lease}, empty texts if there is none.
--- Declared as writing so that a replica refuses.
+-- Read the node's guard and health. KEYS[1]: guard.
+-- Returns {'OK', state, region, node, region epoch, membership epoch, incarnation, recorded membership, the server's
+-- run id, the confirmed run id, 1 if the node is full, 1 if automatic failover is switched off, 1 if workers have
+-- reported having no witness lease}. Missing guard fields are ''.
+-- The no-writes flag is omitted so that replicas reject this script.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

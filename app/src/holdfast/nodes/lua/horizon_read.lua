@@ -1,7 +1,8 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _clock
--- A node's part of a checkpoint (nodes/horizon.py). KEYS: guard, CP state, AP state, peers, parked, the zone's lease.
+-- Read this node's replication progress, for a checkpoint (nodes/horizon.py).
+-- KEYS: guard, CP state, AP state, peers, parked, the zone's lease.
 -- Returns {'OK', the recorded checkpoints, clock in ms, the lease's holder, HLC, {origin, position, ...}, number of parked entries}.
 local refusal = guard_refusal()
 if refusal then return refusal end

@@ -4,8 +4,8 @@
 -- include _room
 -- Data format 2: add the next page of this node's keys, of both modes, to the key index (see _index). KEYS: guard, CP state.
 -- ARGV[7]: COUNT of the SCAN. From the first call on, the other scripts index the keys that they create and remove.
--- The cursor is stored in the index field with the run id and incarnation, since it is valid for only those.
--- Returns {'OK', 'more'}, {'OK', 'built'} after the last page, {'OK', 'complete'} ever after, or {'OK', 'full'}.
+-- The SCAN cursor is saved in the `index` field with the run id and incarnation. If either changes, the scan restarts.
+-- Returns {'OK', status}: 'more', 'built' after the last page, 'complete' on later calls, or 'full' if out of memory.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local mark = index_state() or ''

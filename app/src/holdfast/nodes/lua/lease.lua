@@ -1,7 +1,8 @@
 #!lua flags=allow-oom
 -- include _guard
--- Take or keep the zone's replication lease. KEYS: guard, lease. ARGV[7..8]: holder, length in ms. The lease only saves
--- work; correctness rests on the cursor compared by ap_apply. Returns {'OK', 1 if held, the holder}.
+-- Acquire or renew a replicator's or collector's lease. KEYS: guard, lease. ARGV[7..8]: holder, duration in ms.
+-- The lease only avoids duplicate work. Replication is correct without it, because ap_apply checks the cursor.
+-- Returns {'OK', 1 if the caller holds the lease, the holder}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local holder = redis.call('GET', KEYS[2])

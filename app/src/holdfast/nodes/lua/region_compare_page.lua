@@ -1,8 +1,8 @@
 #!lua flags=no-writes,allow-oom
 -- include _ap
 -- include _compare
--- One page of all registers and AP values: for `holdfast region compare` on a node of the region that came back, for
--- `holdfast compare` on any node. No keys. ARGV: SCAN cursor, COUNT, '1' for versions with contents (see _compare).
+-- Scan one page of CP and AP keys. `holdfast region compare` runs this in the formerly active region, and `holdfast
+-- compare` on any node. No KEYS. ARGV: SCAN cursor, COUNT, '1' to add a content hash to each version (see _compare).
 -- Declared read-only, so that it runs regardless of the guard, a full disk or full memory.
 -- Returns {next cursor, {key with its prefix, version, kind, replaced versions ('' for none), ...}, bytes of values hashed}.
 local page = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])

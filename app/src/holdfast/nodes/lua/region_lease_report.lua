@@ -1,8 +1,9 @@
 #!lua flags=allow-oom
 -- include _guard
--- Keep the guard's field no_lease, '<first ms> <last ms>': the period in which only workers without a lease have reported
--- (region/detection.py). KEYS[1] guard. ARGV[7]: '1' if the caller has a lease, which deletes the field. ARGV[8]: a gap of
--- more than this many ms starts a new period. Returns {'OK'}.
+-- Record whether the calling worker has a witness lease (region/detection.py). The guard's field no_lease, '<first ms>
+-- <last ms>', is the period in which only workers without a lease have reported.
+-- KEYS[1]: guard. ARGV[7]: '1' if the caller has a lease, which deletes the field.
+-- ARGV[8]: a gap of more than this many ms between reports starts a new period. Returns {'OK'}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 if ARGV[7] == '1' then

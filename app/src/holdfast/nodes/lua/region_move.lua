@@ -53,7 +53,8 @@ if ARGV[7] == 'recovering' and ARGV[12] ~= g[6] then
   redis.call('HDEL', KEYS[3], 'locked')
   redis.call('PEXPIRE', KEYS[4], 1)
   redis.call('PEXPIRE', KEYS[5], 1)
-  -- Copies that differ only by AP collections below the horizon may be merged (ap/collect.py).
+  -- Lower `done` to `safe`, so that nodes that missed only AP collections below the horizon can still be merged
+  -- (ap/collect.py).
   local ap = redis.call('HMGET', 'holdfast:ap', 'done', 'safe')
   local safe = ap[1] and ap[2] and string.match(ap[2], '^' .. ap[1] .. ' (%d+)$')
   if safe then redis.call('HSET', 'holdfast:ap', 'done', safe) end

@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
 -- include _guard
--- Repair, on a source: whole registers, in the order given, until their values reach a size. KEYS: guard, registers.
--- ARGV[7]: that size in bytes; the last value may exceed it.
+-- Repair, on a source: read registers in the given order, up to a size limit. KEYS: guard, registers.
+-- ARGV[7]: the limit on the values' total size, in bytes. The last value may exceed it.
 -- Returns {'OK', number of keys read, the batch}. The batch goes to repair_merge as it is: MessagePack of each register's
 -- Redis key, tag, kind and value, in one flat array. A key that no longer exists is left out.
 local refusal = guard_refusal()

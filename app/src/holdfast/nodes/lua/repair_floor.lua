@@ -1,6 +1,6 @@
 #!lua
 -- include _guard
--- Repair, on the node that is healed: raise the floor of collection to that of the others. KEYS: guard, CP state.
+-- Repair, on the target: raise its garbage collection floor to that of the other nodes. KEYS: guard, CP state.
 -- ARGV[7]: the floor, a tag, or '' for none. Returns {'OK'}.
 local refusal = guard_refusal()
 if refusal then return refusal end

@@ -1,6 +1,6 @@
 #!lua flags=allow-oom
 -- Read a node's state for `holdfast repair`. KEYS: guard, lease, CP state. Declared as writing, so replicas refuse.
--- Returns {'OK', {guard's seven fields}, number of keys other than these two, the server's run id, the
+-- Returns {'OK', {guard's seven fields}, number of keys other than the guard and the lease, the server's run id, the
 -- floor of CP collection ('' for none), the guard's history ('' for none), '1' if it was marked for a promotion and never
 -- promoted (region_move), the last batch of CP collection}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')

@@ -1,6 +1,7 @@
 #!lua flags=allow-oom
 -- include _guard
--- Repair: which registers of another node's page are older here, or missing. Tags are fixed-width hexadecimal: see cp_store.
+-- Repair: find the registers of another node's page that are older or missing here.
+-- Tags are fixed-width hexadecimal, so they can be compared as strings.
 -- KEYS[1] guard; reads cp:* keys by name (one server, no cluster). ARGV[7]: the page, as repair_page packed it.
 -- Returns {'OK', {key without its prefix, the page's tag, ...}}.
 local refusal = guard_refusal()

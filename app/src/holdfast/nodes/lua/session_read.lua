@@ -1,8 +1,9 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _session
--- A session's record, from its home node. KEYS: guard, session. ARGV[7]: time to live in ms. Returns {'OK', this node's
--- clock in ms, 1 if prolonged, {field, value, ...}}; no fields: there is no such session (any more).
+-- Read a session's record on its home node, and renew its TTL if due. KEYS: guard, session. ARGV[7]: the TTL in ms.
+-- Returns {'OK', this node's clock in ms, 1 if renewed, {field, value, ...}}. An unknown or expired session has no
+-- fields.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local t = redis.call('TIME')

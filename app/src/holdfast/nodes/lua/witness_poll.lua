@@ -1,7 +1,8 @@
 #!lua
--- Read the witness's record, after an agent's heartbeat or report if one is given. KEYS[1] the record.
--- 'beat', region, epoch: that region has a quorum. Counts only from the region that the record names.
--- 'report', agent, text: a standby agent's readiness. Each write is synced to disk, so an unchanged one is renewed only every 5 s.
+-- Read the witness's record (KEYS[1]). First store an agent's heartbeat or report, if ARGV is one of:
+-- - 'beat', region, epoch: that region has a quorum. Ignored unless the record names that region.
+-- - 'report', agent, text: a standby agent's readiness. An unchanged report is rewritten only every 5 s, because each
+--   write is synced to disk.
 -- Returns {the witness's clock in ms, the record's fields and values}.
 local t = redis.call('TIME')
 local now = tonumber(t[1]) * 1000 + math.floor(tonumber(t[2]) / 1000)
