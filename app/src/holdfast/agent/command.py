@@ -40,14 +40,14 @@ from .host import Host
 TIMEOUT_SEC = 2.0
 #: The loop's period in the active region, and while waiting for other hosts to detach their nodes.
 ACTIVE_SEC, DETACH_POLL_SEC = 2.0, 0.2
-#: The agent that made the claim promotes. The others follow this much later, in case it has died.
+#: The agent that made the claim promotes the region. The other agents try this much later, in case it has died.
 FALLBACK_DELAY_SEC = 3.0
 
 
 class Agent:
     def __init__(self, settings: AgentSettings) -> None:
         self._settings, self._region = settings, settings.region
-        self._name = f"{settings.region}/{settings.local_nodes[0]}"  # hosts may share a zone
+        self._name = f"{settings.region}/{settings.local_nodes[0]}"  # named after a node, as hosts may share a zone
         self._own = RegionNodes(settings.nodes, settings.redis, TIMEOUT_SEC)
         self._peers = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
         self._witness = Witness(settings, TIMEOUT_SEC)
@@ -105,10 +105,10 @@ class Agent:
         self._perform(lease.spread(self._region, own, lease_record))
 
     def _fence_old_region(self, epoch: int) -> None:
-        """Fence the old region, as its own replicators would if they could connect to this one.
+        """Fence the old region, as its own replicators would if they could connect to this region.
 
-        It has no lease. But while its nodes vote, they look like a split brain, and restarted nodes here wait for an
-        operator's confirmation.
+        The old region has no lease, so it cannot serve. But while its nodes vote, they look like a split brain, and
+        restarted nodes in this region wait for an operator's confirmation.
         """
         peers, reason = self._peers.poll().wait(), f"{self._region} took over at region epoch {epoch}"
         for node, (guard, fenced) in to_self_fence(peers, self._settings.peer_region, epoch, 0).items():
@@ -192,7 +192,8 @@ class Agent:
     def _check_plan(self, own: Statuses, peers: Statuses | None, detached_sec: float = 0) -> None:
         """Check the plan again, because the claim may be arbitrarily old. Raises RegionRefused.
 
-        The lag also grows during ``detached_sec``, but the plan already allows for the last lease.
+        ``detached_sec``, the wait since the replicas were detached, is added to the RPO. The measured lag grows during
+        that wait, but the plan already allows for the writes made under the old region's last lease.
         """
         plan = auto.plan(self._status(own, peers), self._settings.peer_region, self._settings.rpo_sec + detached_sec)
         if plan["refusals"]:
@@ -209,14 +210,20 @@ class Agent:
         return perform(steps, self._own, self._peers, self._witness, self._host.perform)
 
     def _set_report(self, state: str, reason: str) -> None:
-        """Report a new state to the witness at once. A new reason waits a round, as it may hold a changing number."""
+        """Update this agent's report, and send it to the witness at once if the state changed.
+
+        A new reason alone waits for the next round, because it may contain a number that changes constantly.
+        """
         before, self._report = self._report, self._report._replace(state=state, reason=reason)
         if state != before.state:
             self._witness.poll("report", self._name, json.dumps(self._report))
 
 
 def run(settings: AgentSettings) -> int:
-    """Blocks until SIGTERM or SIGINT, or until the Redis password changes. Docker then starts it with the new one."""
+    """Run the agent until SIGTERM or SIGINT, or until the Redis password changes.
+
+    After a password change, Docker restarts the agent with the new password.
+    """
     logs.configure("INFO", {"mode": "agent", "zone": settings.zone})
     agent, metrics = Agent(settings), Metrics("agent", ())
     metrics.per_label(

@@ -1,4 +1,4 @@
-"""The record and report of an automatic failover, in the format of runbooks/dr_failover.yml."""
+"""Writes the run record and report of an automatic failover, in the format of runbooks/dr_failover.yml."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ from ..region.lease import DRILL, Record
 
 
 def write(root: Path, claim: Record, now: float) -> None:
-    """Write the record once per claim. All agents use the same name, so one surviving host is enough."""
+    """Write the run record, once per claim.
+
+    Every agent writes it on its own host under the same directory name, so one surviving host is enough to keep it.
+    """
     note = json.loads(claim.note)
     claimed = note["at"]
     silent_since = claimed - note["silence_seconds"]

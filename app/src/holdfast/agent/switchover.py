@@ -30,7 +30,7 @@ from .host import Host
 TIMEOUT_SEC, POLL_SEC = 2.0, 0.02
 #: The timeouts for the other workers to start, and for the switchover itself.
 START_SEC, WORK_SEC = 30.0, 50.0
-#: The worker of the first node acts. The others join in this much later, in case it has died.
+#: The worker on the first node's host acts at once. The other workers join in this much later, in case it has died.
 FALLBACK_DELAY_SEC = 3.0
 
 
@@ -67,7 +67,7 @@ class Worker:
         if reason := self._host.unwritable():
             raise RegionRefused(reason)
         name = f"switchover-{self._plan.epoch}"
-        _broadcast(self._primaries, "PING")  # connect before clients have to wait for it
+        _broadcast(self._primaries, "PING")  # connect now, so that connecting does not add to the downtime
         with Links(self._settings.nodes, self._settings.redis, TIMEOUT_SEC) as nodes:
             while True:
                 _broadcast(self._host.links, "CLIENT", "SETNAME", name)
@@ -113,9 +113,11 @@ class Worker:
             self._audit.record(event, node=node, region_epoch=guard.region_epoch, reason=reason)
 
     def _detach(self) -> None:
-        """Pauses the old primaries, because a single expired key there would cost them a full resync.
+        """Detach this host's replicas, while writes on their old primaries are paused.
 
-        The pause ends before the old region's requests time out, so that those are refused rather than left in doubt.
+        Without the pause, a single key expiring on an old primary would force a full resync when it is demoted. The
+        pause ends before the old region's requests time out, so that they are refused rather than left with an unknown
+        outcome.
         """
         self._elapsed()
         self._host.perform(lease.Step.SAVE_ROLE)
@@ -126,7 +128,10 @@ class Worker:
             self._perform(Step.WAIT)
 
     def _promote(self) -> None:
-        """Promote without polling the old region: the commit makes that extra round trip per step unnecessary."""
+        """Promote this region.
+
+        Do not poll the old region: after the commit, that would only add a round trip to each step.
+        """
         arguments = Namespace(**vars(self._arguments), action="promote", without=[], claim=False)
         due = self._elapsed() + self._delay
         while len(lease.voters(nodes := self._new.poll(brief=True).wait(), self._plan.new)) < len(nodes):

@@ -17,7 +17,7 @@ from .errors import Damaged
 DIRECTORY = "appendonlydir"
 MANIFEST = "appendonly.aof.manifest"
 BLOCK = 1024 * 1024
-#: A header line is "*<number>", "$<number>" or an annotation.
+#: The maximum length of a header line, which is "*<number>", "$<number>" or an annotation.
 _MAX_HEADER_BYTES = 128
 _STAR, _DOLLAR, _HASH = b"*$#"
 _NAME = re.compile(r"[A-Za-z0-9_.-]+")
@@ -176,7 +176,7 @@ def scan(file: BinaryIO, start: int, end: int) -> ScanResult:
 
 
 def commands(file: BinaryIO, end: int) -> Iterator[list[bytes]]:
-    """The commands before offset ``end``, one at a time. Validates nothing: ``scan`` must have accepted the file."""
+    """Yield the commands before offset ``end``. This validates nothing, so ``scan`` must have accepted the file."""
     while file.tell() < end:
         header = file.readline()
         if header[0] == _STAR:

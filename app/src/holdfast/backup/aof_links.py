@@ -32,14 +32,15 @@ from .errors import Refused
 
 TRIES = 200
 PAUSE_SEC = 0.01
-#: Backups must not fill Redis's disk. Below this fraction of free space, links to retired files are dropped.
+#: Backups must not fill Redis's disk. Below this fraction of free space, links to files that Redis no longer uses are
+#: dropped.
 KEEP_FREE = 0.1
 _IN_CREATE, _IN_MOVED_TO = 0x100, 0x80
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """A snapshot of the held files.
+    """A snapshot of the AOF files that are hard-linked under held/ in the store.
 
     ``line``: the current timeline. ``is_new``: this snapshot started it.
     ``names`` and ``seen``: the linked files and the logged manifests of each timeline.
@@ -126,7 +127,8 @@ class AofLinks:
         """Create a timeline whose name sorts last, even if the clock has gone backward."""
         for timeline in self.timelines()[-1:]:
             with contextlib.suppress(OSError):
-                (self.held / timeline).rmdir()  # succeeds only if empty; otherwise each retry would leave a directory
+                # Remove the last timeline if it is empty, so that retries leave no directories behind.
+                (self.held / timeline).rmdir()
         files_dir = self.store / "files"
         known = [
             p.name for p in (files_dir.iterdir() if files_dir.is_dir() else ()) if p.name[0].isdigit()
@@ -137,7 +139,7 @@ class AofLinks:
         return name
 
     def _link(self, timeline: str, listing: Manifest) -> bool:
-        """Return False if a listed file is already gone, in which case the manifest must be read again."""
+        """Hard-link the listed files. Return False if one is already gone: the manifest must then be read again."""
         for name in (*listing.files, *listing.history):
             target = self.held / timeline / name
             if target.exists():
@@ -246,7 +248,10 @@ class Watch:
         self._add_watch()
 
     def _add_watch(self) -> bool:
-        """Return True if the directory was replaced, even under the same name and inode. Raises Refused."""
+        """Watch the AOF directory.
+
+        Return True if it was replaced since the last call, even under the same name and inode. Raises Refused.
+        """
         if self._fd < 0:
             self._fd = self._libc.inotify_init1(os.O_CLOEXEC | os.O_NONBLOCK)
         path = os.fsencode(self._hold.source)
@@ -262,7 +267,10 @@ class Watch:
         return replaced
 
     def wait(self, seconds: float) -> bool:
-        """Return True if a file appeared or the directory was replaced. Raises Refused if it is missing."""
+        """Wait up to ``seconds``, and return True if a file appeared or the directory was replaced.
+
+        Raises Refused if the directory is missing.
+        """
         if self._add_watch():
             return True
         ready, _, _ = select.select([self._fd], [], [], seconds)

@@ -50,7 +50,7 @@ def add_arguments(backup: argparse.ArgumentParser) -> None:
         place.add_argument("--directory", type=Path, metavar="DIR", help="restored directory; starts a temporary Redis")
         place.add_argument("--socket", type=Path, metavar="PATH", help="socket of a Redis already running on it")
     keys = commands.add_parser("compare-keys", aliases=["beside"], help="compare extracted keys with current values")
-    keys.set_defaults(action="beside")  # for either name
+    keys.set_defaults(action="beside")  # both compare-keys and its alias select the action "beside"
     _beside(keys)
     restore.add_argument("--into", type=Path, required=True, metavar="DIR", help="new or empty directory")
     mark = commands.add_parser("mark", help="mark an old data directory so that its node needs a repair to vote")

@@ -30,7 +30,11 @@ class NodeConnection(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One key. ``kind``: as stored (kinds.py). ``content``: the value's checksum. Empty strings mean no such key."""
+    """One key in a census.
+
+    ``kind``: the stored kind field (kinds.py). ``content``: the value's checksum. If the key does not exist, the
+    strings are empty.
+    """
 
     key: bytes
     version: str

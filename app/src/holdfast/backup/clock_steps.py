@@ -23,13 +23,13 @@ from .sets import Set
 CLOCK_SLACK_SEC = 1
 #: The longest plausible delay from a command's start to its AOF write, barring a stalled disk or very long script.
 STALL_SEC = 10
-#: Three backup intervals of five minutes.
+#: How much further back an ambiguous range is extended: three backup intervals of five minutes.
 MARGIN_SEC = 900
 
 
 @dataclass(slots=True)
 class NewWrites:
-    """What the current timeline has gained since the last backup.
+    """A summary of the writes in the current timeline since the last backup.
 
     ``first`` and ``last``: the marks in effect at the first new command and at the end.
     ``at``: the modification time of the active incremental file.

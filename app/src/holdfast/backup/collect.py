@@ -1,6 +1,7 @@
 """`holdfast backup collect`: one backup of a running node. Changes nothing on the node; safe to run at any time.
 
-Cheap enough for every few minutes: bases are linked, of incremental files only what is new is read and copied.
+It is cheap enough to run every few minutes: base files are hard-linked, and only the new part of each incremental file
+is read and copied.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ CLOCK = time.CLOCK_BOOTTIME
 
 
 class Rewound(Exception):
-    """An incremental file no longer matches its backup. Redis, for one, truncates it after a failed write."""
+    """An incremental file no longer matches its backup, for example because Redis truncated it after a failed write."""
 
 
 @dataclass(slots=True)
@@ -45,7 +46,7 @@ class _Progress:
     new: NewWrites = field(default_factory=NewWrites)
     reach: int = 0
     highest: int | None = None  # the highest mark in the timeline so far
-    # If marks went backward: the lowest such mark, and the highest mark before one.
+    # Set if timestamps went backward: (the lowest timestamp after a backward step, the highest before such a step).
     regression: tuple[int, int] | None = None
     unread: set[tuple[str, str]] = field(default_factory=set)
     damaged: list[Damaged] = field(default_factory=list)
@@ -81,7 +82,10 @@ class Collector:
     def run(
         self, census: Callable[[], dict[str, Any]] = dict, on_damage: Callable[[Damaged], None] = lambda _: None
     ) -> tuple[Set, Path]:
-        """Take a backup. The result of ``census`` is added to its facts. ``on_damage`` gets each damaged set."""
+        """Take a backup, and return its set and the set's path.
+
+        The result of ``census`` is added to the set's facts. ``on_damage`` is called for each damaged earlier set.
+        """
         with lock_store(self._store):
             sets = [backup for _, backup in backup_sets.load_named(self._store, on_damage, brief=True)]
             if sets and sets[-1].node != self._node:
@@ -191,7 +195,8 @@ class Collector:
             progress.pieces.append(self._copy_piece(timeline, name, start, scanned.end, scanned.marks))
             new.commands += scanned.commands if current else 0
         if active:
-            # If the file is damaged, point past the copied data so that this backup never counts as complete.
+            # If the file is damaged, set ``reach`` beyond the copied data, so that this backup never counts as
+            # complete.
             progress.reach, new.at = size if damage else scanned.end, stat.st_mtime
         elif scanned.end == size:
             progress.closed.append((timeline, name, size))

@@ -1,4 +1,4 @@
-"""The `holdfast backup` subcommands. They print JSON lines, and ``refusals.Code`` lists the exit codes."""
+"""The `holdfast backup` subcommands. They print JSON lines, and ``errors.Code`` lists the exit codes."""
 
 from __future__ import annotations
 
@@ -283,7 +283,7 @@ def _prune(arguments: argparse.Namespace) -> int:
 
 
 def _restored_node(arguments: argparse.Namespace) -> AttachedNode | ScratchNode:
-    """A private Redis on the restored directory, which compare and extract only read."""
+    """Return a temporary Redis with the restored data. `compare` and `extract` only read from it."""
     if arguments.socket is not None:
         return AttachedNode(arguments.socket)
     restore.plan_of(arguments.directory)

@@ -24,7 +24,10 @@ CHANGED, GONE, BACK = "changed", "gone", "back"
 
 @dataclass(frozen=True, slots=True)
 class KeyState:
-    """``version``: as clients see it, '' if there is no such key. ``live``: it is neither deleted nor expired."""
+    """The state of one key on one node.
+
+    ``version``: the version that clients see, or '' if the key is absent. ``live``: it is neither deleted nor expired.
+    """
 
     version: str
     live: bool
@@ -85,7 +88,7 @@ def compare(restored: NodeConnection, current: NodeConnection) -> Comparison:
             result.add(key, old, new)
     for keys in pages(current):
         for key, old, new in zip(keys, read_keys(restored, keys), read_keys(current, keys), strict=True):
-            if not old.version:  # the others were seen in the first pass
+            if not old.version:  # keys that the restored node has were counted in the first pass
                 result.add(key, old, new)
     return result
 

@@ -39,7 +39,7 @@ Emit = Callable[..., None]
 
 
 def execute(arguments: Namespace) -> int:
-    """Runs on the control machine as a client, without service settings or access to the nodes."""
+    """Run the command. It acts as a client on the control machine, without service settings or access to the nodes."""
     try:
         return int(_compare(arguments, _emit))
     except Refused as error:
@@ -157,7 +157,7 @@ async def _read_all(store: EdgeStore, keys: list[str]) -> list[Reply]:
 
 
 async def _read(store: EdgeStore, key: str) -> Reply:
-    """Raises Refused."""
+    """Read the key's current value, with retries. Raises Refused, or SettingsError if the token is rejected."""
     reason = ""
     for attempt in range(ATTEMPTS):
         if attempt:

@@ -1,4 +1,7 @@
-"""The errors and exit codes of the backup commands. Each error gives the cause and the fix, and precedes any change."""
+"""The errors and exit codes of the backup commands.
+
+Each error gives the cause and the fix, and is raised before anything is changed.
+"""
 
 from __future__ import annotations
 

@@ -19,13 +19,13 @@ from .census import PREFIXES, NodeConnection
 from .compare import pages
 from .errors import Refused
 
-#: Values per batch, for at most 16 MiB.
+#: Values per request, which limits a reply to 16 MiB.
 VALUES = 16
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """The keys to extract. Exactly one of ``key`` and ``prefix`` is set, without the Redis prefix."""
+    """The keys to extract. Exactly one of ``key`` and ``prefix`` is set, without the leading "cp:" or "ap:"."""
 
     mode: str
     key: str | None

@@ -1,4 +1,4 @@
-"""Finds the keys that were collected between a census and a restore point, in the backed-up AOF.
+"""Searches the backed-up AOF for keys that were garbage-collected between a census and a restore point.
 
 A key that was live at the census can be rewritten and collected within the hour (nodes/horizon.py). The restored data
 keeps no trace of it, but the AOF has the scripts' effects: the HSET of a tombstone or expiring value, then an HDEL.
@@ -20,7 +20,10 @@ _VERSION_FIELDS = {prefix: field.encode() for prefix, field in PREFIXES}
 
 
 class History:
-    """Only writes after the last gap count, because a key may have been created again during the gap."""
+    """The backed-up writes between a census and a restore point.
+
+    Only writes after the last gap in the backups count, because a key may have been created again during the gap.
+    """
 
     def __init__(self, store: Path, sets: Sequence[Set], plan: Plan, census: Census) -> None:
         self._files, self._parts = store / "files", leading_to(sets, plan)
@@ -29,9 +32,10 @@ class History:
         self.has_gap = not any(part.incr in at_census for part in self._parts)
 
     def collected(self, rows: Sequence[Row], now_ms: int) -> set[bytes]:
-        """The keys whose history ends with the removal of a newer version that was deleted, or expired by ``now_ms``.
+        """Return the keys in ``rows`` that were garbage-collected after the census.
 
-        Reads the history once, with memory in proportion to ``rows``. Raises Damaged.
+        A key counts if its last version is newer than in the census, is a tombstone or has expired by ``now_ms``, and
+        was then removed. Reads the history once, with memory in proportion to ``rows``. Raises Damaged.
         """
         versions = {row.key: row.version.encode("latin-1") for row in rows}
         collectable: dict[bytes, bool] = {}

@@ -16,7 +16,8 @@ from .errors import Code, Refused
 
 #: The `redis_node` role writes the node's name into this file.
 OWNER_FILE = ".node-id"
-#: This file exists from the end of a full resync until the following rewrite finishes. It has no base yet.
+#: Redis appends to this file from the end of a full resync until the following AOF rewrite finishes. Until then, no
+#: base file holds the resynced data.
 RESYNC_INCR = "temp-appendonly.aof.incr"
 GUARD_FIELDS = ("state", "region", "node", "region_epoch", "membership_epoch", "incarnation")
 _FACT_COMMANDS: tuple[tuple[Any, ...], ...] = (

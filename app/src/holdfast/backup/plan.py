@@ -81,7 +81,10 @@ class Run:
 
 @dataclass(slots=True)
 class Chain:
-    """A base and the run that is replayed on it from index ``at``. Covers the times from ``first`` to ``last``."""
+    """A base file, plus the incremental files to replay on it: those of ``run`` from index ``at``.
+
+    A chain can restore any time from ``first`` to ``last``.
+    """
 
     line: str
     base: Base | None
@@ -151,7 +154,7 @@ class _Timeline:
 
 
 def chains(sets: Sequence[Set], without: frozenset[str] = frozenset()) -> list[Chain]:
-    """Every chain that covers some time, oldest first. ``without``: the paths of damaged bases to skip."""
+    """Return the chains that have a restore point, oldest first. ``without``: the paths of damaged bases to skip."""
     return [c for c in _all_chains(sets, without) if c.first <= c.last]
 
 
@@ -259,7 +262,7 @@ def _truncated(part: Part, at: int) -> Part:
 
 
 def leading_to(sets: Sequence[Set], plan: Plan) -> list[Part]:
-    """The plan's parts, preceded by those from before its base, back to the last gap."""
+    """Return the incremental files from the last gap up to the plan's target, including those before its base."""
     for chain in _all_chains(sets, frozenset()):
         if (chain.line, chain.base) == (plan.line, plan.base):
             return [*chain.run.parts[: chain.at], *plan.parts]

@@ -20,7 +20,7 @@ from .sets import Set
 
 
 def _clamped(sets: Sequence[Set], cutoff: float) -> float:
-    """``cutoff``, but no later than the newest set or the last restore point: no chain covers a time after those."""
+    """Limit ``cutoff`` to the time of the newest set and of the last restore point: no later time can be restored."""
     last = max((c.last for c in backup_plan.chains(sets)), default=math.inf)
     return min(cutoff, last, math.floor(sets[-1].moment))
 
@@ -29,7 +29,8 @@ def needed(sets: Sequence[Set], cutoff: float) -> set[str]:
     """The paths under files/ that are needed to restore to ``cutoff`` or later. Pure."""
     usable = backup_plan.chains(sets)
     keep = [c for c in usable if c.first >= cutoff]
-    newest = {id(c.run): c for c in usable if c.first < cutoff <= c.last}  # the last chain of each run
+    # For each run of files, the newest chain that covers the cutoff.
+    newest = {id(c.run): c for c in usable if c.first < cutoff <= c.last}
     keep += newest.values()
     kept = {p.path for c in keep for part in c.parts for p in part.pieces} | {c.base.path for c in keep if c.base}
     for backup in sets:

@@ -33,7 +33,10 @@ BASE, INCR = "appendonly.aof.1.base", "appendonly.aof.{}.incr.aof"
 
 
 def restore(store: Path, plan: Plan, into: Path, incarnation: str) -> int:
-    """Returns the bytes written. ``into`` must not exist, or be an empty directory. Raises Refused and Damaged."""
+    """Build the data directory ``into``, and return the number of bytes written.
+
+    ``into`` must be an empty directory or not exist. Raises Refused and Damaged.
+    """
     _check_target(into)
     _check_sizes(store, plan)
     _check_space(plan, into.parent)

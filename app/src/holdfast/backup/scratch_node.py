@@ -122,7 +122,7 @@ class ScratchNode(UnixConnection):
 
 
 class AttachedNode(UnixConnection):
-    """Connects to a temporary Redis that the caller manages, for hosts where Redis is in a separate image."""
+    """Connects to a temporary Redis that the caller has started, for containers whose image has no redis-server."""
 
     def __init__(self, path: Path) -> None:
         super().__init__()

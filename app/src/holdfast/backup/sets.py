@@ -190,7 +190,10 @@ def load_named(store: Path, on_damage: Callable[[Damaged], None], brief: bool = 
 
 
 def all_marks(store: Path) -> Callable[[Piece], tuple[tuple[int, int], ...]]:
-    """Return a loader for the marks that ``brief`` omits. It raises Damaged if the piece's set is now unreadable."""
+    """Return a function that loads all marks of a piece, for sets that were read with ``brief``.
+
+    The function raises Damaged if the piece's set has become unreadable.
+    """
 
     def find(piece: Piece) -> tuple[tuple[int, int], ...]:
         for path in reversed(paths(store)):

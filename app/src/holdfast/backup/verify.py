@@ -31,9 +31,9 @@ from .plan import Plan
 from .scratch_node import ScratchNode
 from .sets import Set
 
-STARTS = 3  # loaded, and then restarted twice
+STARTS = 3  # Redis loads the data once, and is then restarted twice
 SHOWN = 20
-#: Missing keys that are looked up in one pass over the AOF. This bounds the memory.
+#: How many missing keys are looked up in one pass over the AOF. This bounds memory use.
 MISSING_PER_PASS = 50_000
 #: How far a write's timestamp may be ahead of the node's clock (MAX_CLOCK_DRIFT_MS defaults to 500).
 AHEAD_SEC = 1
@@ -88,7 +88,7 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
     before = math.inf if plan.newest else ended_ms
     verdict = Verdict(census=census.path)
     history = History(store, sets, plan, census)
-    # Both comparisons normally miss the same keys.
+    # Cache the AOF lookup: the checks on the first and last start normally find the same keys missing.
     collected = functools.lru_cache(maxsize=1)(lambda rows: history.collected(rows, ended_ms))
     for number in range(STARTS):
         with ScratchNode(directory) as node:
@@ -133,9 +133,10 @@ def _check_missing(
 def _compare(
     node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, verdict: Verdict
 ) -> Iterator[Row]:
-    """Yields the missing keys that should be live at ``ended_ms``, and counts all others in ``verdict``.
+    """Compare the node with the census rows in ``expected``.
 
-    ``before``: milliseconds that no AP version may have reached.
+    Yield the missing keys that should be live at ``ended_ms``, and count all others in ``verdict``. An AP version that
+    is newer than in the census must be dated earlier than ``before``, in Unix milliseconds.
     """
     while batch := list(islice(expected, BATCH)):
         yield from _compare_batch(node, batch, before, ended_ms, verdict)

@@ -54,7 +54,10 @@ class Entry:
     replaced: str = ""
 
     def written_ms(self, mode: str) -> int:
-        """The write time by the writer's clock; a CP tag may run ahead. Raises ValueError if it is malformed."""
+        """Return the write time by the writer's clock, although a CP tag may be ahead of that clock.
+
+        Raises ValueError if the version is malformed.
+        """
         return Tag.parse(self.version).counter if mode == CP else Version.parse(self.version).milliseconds
 
 
@@ -146,7 +149,8 @@ def _classify_cp(
 ) -> Difference:
     if len(holders) >= majority(len(names)):
         return Difference(MISSED, holders, behind, behind)
-    # A collection raises the floor on every participant, so a floor below the tag proves it was not collected.
+    # Garbage collection raises the floor on every node that takes part. So if a node's floor is below the tag, the key
+    # was not collected there.
     if all(n not in present and newest.version <= states[n].floor for n in behind):
         return Difference(IN_DOUBT, holders, behind, holders)
     return Difference(MINORITY, holders, behind, holders)
@@ -182,7 +186,7 @@ def _classify_ap(
 
 
 def is_stale(node: str, states: Mapping[str, NodeState]) -> bool:
-    """Whether the node's AP data predates a collection that another node took part in."""
+    """Whether the node's AP data predates a tombstone collection that another node took part in."""
     return any(states[node].marks.before(other.marks) for other in states.values())
 
 

@@ -90,7 +90,7 @@ class Differences(Walk):
         return results
 
     def _node_state(self, node: str) -> NodeState | None:
-        """Return None if the node is no longer readable."""
+        """Read the node's clock, replication and collection state. Return None if the node is no longer readable."""
         if node in self.unread:
             return None
         commands = (

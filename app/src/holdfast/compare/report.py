@@ -183,7 +183,7 @@ def _describe(entry: Entry, mode: str) -> str:
 
 
 def _versions(entry: Entry) -> dict[str, str]:
-    """The version that clients see, and the tag if a CP ballot has stored that write under a newer one."""
+    """Return the version that clients see, plus the stored tag if CP has stored the write again under a newer tag."""
     version = parse_leniently(entry.kind).version(entry.version)
     return {"version": version} if version == entry.version else {"version": version, "tag": entry.version}
 

@@ -83,7 +83,9 @@ def _merge_host_reports() -> Report:
     except (ValueError, KeyError, TypeError, AttributeError) as error:
         raise SettingsError(f"health --combine-hosts: stdin is not a set of host reports ({error!r})") from None
     alerts = Report("", ())
-    if not any(hosts.values()):  # otherwise a host has queried the monitors, which may be unreachable from here
+    # Query the monitors only if no host reported: host reports already include the alerts, and the monitors may be
+    # unreachable from here.
+    if not any(hosts.values()):
         with ThreadPoolExecutor(8) as pool:
             alerts = _alerts(_query_monitors(pool, monitoring), monitoring)
     report = merge_reports(hosts, alerts, regions, errors)

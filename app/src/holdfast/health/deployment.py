@@ -9,15 +9,17 @@ from dataclasses import dataclass, field
 
 from .diagnosis import HERE, HOST_AT, PLAYBOOK
 
-#: The fields of Deployment as JSON. On a host, the `holdfast` wrapper reads it from /etc/holdfast/deployment.json.
+#: The environment variable that holds the fields of Deployment as JSON. On a host, the `holdfast` wrapper sets it from
+#: /etc/holdfast/deployment.json.
 VARIABLE = "HOLDFAST_DEPLOYMENT"
 _PLAYBOOK = re.compile(PLAYBOOK.format(r"(\S+)"))
 
 
 @dataclass(frozen=True, slots=True)
 class Deployment:
-    """``command``: how operators run a playbook, whose path replaces <playbook>.
+    """The values for the placeholders in suggested commands.
 
+    ``command``: the command with which operators run a playbook, with <playbook> in place of its path.
     ``host``: this host's inventory name. ``names``: address -> inventory name, for the hosts with nodes.
     """
 
@@ -27,7 +29,10 @@ class Deployment:
 
     @staticmethod
     def load(environ: Mapping[str, str]) -> Deployment:
-        """If the variable is missing or damaged, commands keep their placeholders: the diagnosis matters more."""
+        """Load the values from HOLDFAST_DEPLOYMENT.
+
+        If it is missing or invalid, suggested commands keep their placeholders, so that the diagnosis is still shown.
+        """
         try:
             fields = json.loads(environ.get(VARIABLE, ""))
             return Deployment(str(fields["command"]), str(fields.get("host", HERE)), dict(fields.get("names", {})))

@@ -170,7 +170,10 @@ def _region_unreachable(side: RegionView, other: RegionView, runbook: str) -> Fi
 
 
 def _standby_lost(serving: RegionView, lost: RegionView) -> Finding:
-    """Replicas resume by themselves; a region that served before a failover needs dr_follow.yml."""
+    """Report an unreachable standby region.
+
+    When it returns, replicas resume by themselves, but a region that was active before a failover needs dr_follow.yml.
+    """
     summary = f"{lost} is unreachable, so there is no standby. {serving} is the active region: do not fail over."
     follow = DRY_RUN.format("dr_follow", lost.name or "<the other region>")
     finding = detected(

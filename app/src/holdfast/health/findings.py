@@ -9,12 +9,13 @@ from typing import Any
 from .codes import CODES
 
 CRITICAL, WARNING = "critical", "warning"
-#: Code of a cause -> the codes of its symptoms on the same node. The deepest cause comes last and wins.
+#: Code of a cause -> the codes of its symptoms on the same node. If several causes match, the last one wins, so list
+#: the root cause last.
 _SYMPTOMS = {
     "NodeDown": ("CircuitBreakerOpen", "ConnectionFailures"),
     "NodeDiskWriteFailed": ("NodeDown", "CircuitBreakerOpen", "ConnectionFailures"),
 }
-#: These findings suggest the fix for the first lost node.
+#: These findings repeat the fix of the first lost node, so ``deduplicate`` updates them when it replaces that fix.
 _QUORUM_CODES = ("QuorumAtRisk", "QuorumLost")
 
 
@@ -45,7 +46,11 @@ class Finding:
 
     @property
     def identity(self) -> tuple[str, ...]:
-        """The deduplication key. A host is identified by its name alone, and a monitor-only alert by all labels."""
+        """The deduplication key.
+
+        A finding in CODES about a node is identified by its code, region and node. Any other is identified by its code
+        and labels, except labels that a host's name makes redundant.
+        """
         labels = self.labels
         if "node" in labels and self.code in CODES:
             return (self.code, *self.node)

@@ -54,7 +54,11 @@ def _reasons(breaker: Mapping[str, Any]) -> str:
 
 
 def failover(state: str, reason: str) -> str:
-    """A note, not a finding: maintenance checks the exit code, and pauses automatic failover itself."""
+    """Describe the state of automatic failover in a note.
+
+    A finding would change the exit code, which maintenance runbooks check while their own lock pauses automatic
+    failover.
+    """
     return f"Automatic failover is not armed ({state}): {reason}." if reason else "Automatic failover is armed."
 
 
@@ -73,7 +77,8 @@ def lock(text: str, now: float, sides: Sequence[RegionView] = ()) -> Iterator[Fi
     advice = "Contact them. If the run has died, start the runbook again with the same arguments."
     command = SHOW_LOCK
     for new, old in zip(sides, reversed(sides), strict=True):
-        # The last heartbeat that a node replicated shows when it was promoted.
+        # copied_ms is the last heartbeat that a node replicated before its promotion. If it is later than the start of
+        # this run, the run has promoted the node.
         if runbook == "dr_failback" and any((new.nodes[n].copied_ms or 0) > since * 1000 for n in new.voters()):
             advice = f"{new} has taken over. If the run has died, finish it now: DNS may still point at {old}."
             arguments = {"to": old.name, "reason": "finish the switchover", "take_over_lock": holder}

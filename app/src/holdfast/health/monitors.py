@@ -18,14 +18,14 @@ from .findings import Finding
 #: A file in the secrets directory, with read-only credentials for metrics and alerts.
 FILE = "monitors.json"
 HEARTBEAT = "Watchdog"
-#: An alert that suggests `holdfast health` would send the user in a circle, so suggest a more detailed command.
+#: If an alert suggests `holdfast health`, which the user has just run, suggest `holdfast region status` instead.
 HEALTH, REGION_STATUS = "holdfast health", "holdfast region status"
 TIMEOUT_SEC = 1.5
 
 
 @dataclass(frozen=True, slots=True)
 class Monitors:
-    """``addresses``: https://host:port of each Prometheus."""
+    """How to connect to the monitors. ``addresses`` has the https://host:port of each Prometheus."""
 
     addresses: tuple[str, ...]
     username: str = ""
@@ -35,7 +35,10 @@ class Monitors:
 
 @dataclass(frozen=True, slots=True)
 class Alerts:
-    """``findings``: firing and pending alerts. ``notifies``: False if the monitor reports that it has no receivers."""
+    """One monitor's alerts.
+
+    ``findings``: the firing and pending alerts. ``notifies``: False if the monitor reports that it has no receivers.
+    """
 
     findings: list[Finding]
     notifies: bool
@@ -58,7 +61,7 @@ def fetch_alerts(address: str, monitors: Monitors) -> Alerts:
     login = base64.b64encode(f"{monitors.username}:{monitors.password}".encode()).decode()
     request = urllib.request.Request(f"{address}/api/v1/alerts", headers={"Authorization": f"Basic {login}"})  # noqa: S310
     context = ssl.create_default_context(cafile=monitors.ca_file or None)
-    # Monitors are on the deployment's own network, which a proxy from the environment cannot reach.
+    # Ignore any proxy set in the environment: it cannot reach the monitors on the deployment's own network.
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
     with direct.open(request, timeout=TIMEOUT_SEC) as response:
         alerts = json.load(response)["data"]["alerts"]

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from .findings import Finding
 
-#: Reported about the surviving region, but caused by the loss of the other.
+#: These findings are reported for the surviving region, but are caused by the loss of the other region.
 _REPLICATION = ("NoStandby", "StandbyBehind")
 #: Labels that name a host.
 _HOST_LABELS = ("instance", "host")
@@ -15,10 +15,10 @@ _HOST_LABELS = ("instance", "host")
 def without_symptoms(
     findings: Sequence[Finding], regions: Mapping[str, str], alive: Collection[str] = ()
 ) -> list[Finding]:
-    """Drops the findings that a RegionUnseen among them explains.
+    """Drop the findings that are only symptoms of a RegionUnseen finding.
 
-    ``regions``: a host's name or address -> its region; the labels of alerts add to it.
-    ``alive``: regions with a host that reported. They are at most cut off, so their findings stay.
+    ``regions``: a host's name or address -> its region. Alert labels supply the regions of further hosts.
+    ``alive``: regions in which a host reported. They may be partitioned but are not down, so their findings stay.
     """
     lost = {one.node[0] for one in findings if one.code == "RegionUnseen" and one.confirmed} - {"", *alive}
     if not lost:

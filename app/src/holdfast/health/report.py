@@ -22,9 +22,10 @@ _PATH_DEPENDENT = ("NodeDown", "CircuitBreakerOpen")
 _HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
 #: How much of a failed host's error is shown. The cause is at the end, as in a traceback.
 _ERROR_CHARACTERS = 300
-#: Such a command is for the control machine, whichever host suggests it.
+#: Matches a command that runs a playbook. It must be run on the control machine, whichever host suggests it.
 _RUNS_A_PLAYBOOK = re.compile(r"\b(playbooks|runbooks)/\w+\.yml")
-#: A command with a qualifier: where or when to run it. Commands themselves may contain ": ".
+#: Splits off a leading qualifier such as "on HOST: ", which says where or when to run a command. The match is
+#: non-greedy because the command itself may contain ": ".
 _QUALIFIED = re.compile(r"((?:on|if|when|after) .*?): (.*)")
 WIDTH = 100
 
@@ -97,7 +98,7 @@ def instruction(finding: Finding) -> tuple[str, str]:
 
 
 def block(finding: Finding, now: float) -> list[str]:
-    """The command is never wrapped, so that it can be pasted."""
+    """Format one finding as lines of text. The command is never wrapped, so that it can be pasted."""
     caption, command = instruction(finding)
     lines = _wrap(f"{'CRITICAL' if finding.severity == CRITICAL else 'WARNING'} {finding.code}{age(finding, now)}")
     lines += _wrap(finding.what, "  ")
@@ -109,7 +110,7 @@ def block(finding: Finding, now: float) -> list[str]:
 
 
 def _wrap(prose: str, indent: str = "") -> list[str]:
-    """Findings quote lock files, labels and other programs' errors, so control characters are escaped."""
+    """Wrap text and escape control characters, because findings quote lock files, labels and other programs' errors."""
     return textwrap.wrap(printable(prose), WIDTH, initial_indent=indent, subsequent_indent="  ", break_on_hyphens=False)
 
 
@@ -162,7 +163,7 @@ def merge_reports(
     for host, report in received.items():
         for version in report.versions:
             versions.setdefault(version, []).append(host)
-        # A host with several versions reports that itself.
+        # Skip a host that runs several versions: its own report already has a VersionsDiffer finding.
         for version in report.versions if len(report.versions) == 1 else ():
             images.setdefault(image_of(version), []).append(host)
     observed += differing_versions(images, "across the zones")

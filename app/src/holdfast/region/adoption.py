@@ -37,7 +37,8 @@ from ..nodes.status import Status, Statuses, majority, superseded_by
 from .promotion import Promotion, check_ages, check_histories, check_horizon, check_nodes, exclude_option
 from .serving import RegionRefused
 
-#: Each node was restored to its own newest backup. The nodes are merged like replicas with different lag.
+#: The --to value for nodes that were each restored to their newest backup. They are merged like replicas with different
+#: lag.
 NEWEST = "newest"
 
 
@@ -116,7 +117,7 @@ def adopt_plan(
         _check_served_last(own, mark)
     beats = {n: own[n].adopted_ms if n in ours else own[n].heartbeat_ms for n in included}
     check_ages(beats, grace_sec)
-    check_horizon(own, beats)  # the backup of a node that was awaiting repair is newer than its data
+    check_horizon(own, beats)  # if a node was awaiting repair, its data is older than its backup's time
     check_horizon(own, {n: moments.parse(own[n].restored_to) * 1000 for n in included if own[n].restored_to})
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
     wrong = [n for n in ours if n not in marked and n not in promoted]
@@ -125,7 +126,8 @@ def adopt_plan(
             f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
         )
     if not confirmed and (mark or marked):
-        # Marked nodes no longer show when they last served. If all are marked, an earlier run has checked that.
+        # A node that is already marked recovering no longer shows when it last served. If all nodes are marked, an
+        # earlier run has already compared that epoch with the other region's.
         served = max((own[n].served_at for n in mark if own[n].history_before is None), default=0) if mark else epoch
         _check_peers_stood_by(peers, region, served)
     return Promotion(mark, marked, promoted, not mark and not marked)
@@ -147,7 +149,10 @@ def _check_none_is_late(own: Statuses, included: list[str], ours: Mapping[str, G
 
 
 def _check_served_last(own: Statuses, mark: Mapping[str, Guard]) -> None:
-    """Refuse stale nodes. A fence raises their epoch too, so compare the epochs from before the fence."""
+    """Refuse nodes with stale data.
+
+    The fence raised their region epoch too, so compare the epochs from before the fence.
+    """
     top = max((own[n].served_at for n in mark), default=0)
     old = [n for n in mark if own[n].served_at < top]
     if old:
@@ -175,7 +180,10 @@ def _check_peers_stood_by(peers: Statuses, region: str, served: int) -> None:
 
 
 def _stood_by(status: Status, region: str, node: str, served: int) -> bool:
-    """Whether the peer was not promoted. Stricter than `region unfence`: a detached replica may be about to be."""
+    """Whether this node of the other region is known not to have been promoted.
+
+    This is stricter than `region unfence`: a detached replica does not count, because it may be about to be promoted.
+    """
     if status.role == "replica":
         return status.reachable
     if not status.reachable or status.reason or status.fault == "loading":
@@ -189,7 +197,7 @@ def _stood_by(status: Status, region: str, node: str, served: int) -> bool:
 
 
 def _adopted(status: Status, guard: Guard, epoch: int) -> bool:
-    """Whether the node was marked by the adoption at ``epoch``, which sets both fields atomically."""
+    """Whether the adoption at ``epoch`` has marked the node. Marking sets region_epoch and history atomically."""
     return guard.region_epoch == epoch and status.history == epoch
 
 

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast region`. Separate from the command, because every command builds the whole parser."""
+"""The arguments of `holdfast region`. Every `holdfast` command imports this module, so keep its imports light."""
 
 from __future__ import annotations
 

@@ -17,9 +17,10 @@ from .plan import region_plan
 
 PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE = "paused", "blocked", "refused", "failed_over", "no_witness"
 STATES = (ARMED, OFF, PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE)
-#: An agent renews its report every five seconds, except while it waits out the leases.
+#: An agent's report is ignored once it is this old. An agent renews it every five seconds, except while it waits for
+#: the leases to expire.
 REPORT_STALE_MS = 20_000
-#: The default of evidence_lock_stale_seconds.
+#: The runbook lock is ignored once its heartbeat is this old. Equals the default of evidence_lock_stale_seconds.
 LOCK_STALE_SEC = 1800
 ARM = "Arm it on a host of the active region: holdfast region auto on"
 
@@ -35,7 +36,7 @@ class Report(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """Everything on the witness. ``beat`` counts the active region's heartbeats."""
+    """A snapshot of everything that the witness stores. ``beat`` counts the active region's heartbeats."""
 
     record: Record
     beat: int
@@ -43,7 +44,10 @@ class View:
 
 
 def assess(view: View | None, own: Statuses) -> tuple[str, str]:
-    """One of STATES, and the reason if it is not ARMED. ``own``: the nodes of either region."""
+    """Return the state of automatic failover (one of STATES), and the reason if it is not ARMED.
+
+    ``own``: the nodes of the caller's region, which may be active or standby.
+    """
     if view is None:
         return UNREACHABLE, NO_WITNESS
     record = view.record
@@ -61,7 +65,7 @@ def assess(view: View | None, own: Statuses) -> tuple[str, str]:
 
 
 def standby_readiness(view: View, nodes: list[str]) -> tuple[str, str]:
-    """(ARMED, '') if every standby node has an agent, and all of them are ready."""
+    """Return (ARMED, '') if every standby node has an agent and all agents are ready, otherwise (state, reason)."""
     reports = [one for one in view.reports if one.region != view.record.region]
     for state in (PAUSED, REFUSED, BLOCKED):
         if found := [one for one in reports if one.state == state]:
@@ -76,13 +80,15 @@ def missing_agents(view: View, nodes: list[str]) -> str:
 
 
 def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
-    """The runbook's plan with no node given up and no loss accepted, and the refusals that only a person may overrule.
+    """Plan an automatic failover: the runbook's plan, with no node excluded and no loss accepted beyond the RPO.
 
-    The old region can acknowledge writes for one more lease after the replicas are detached.
+    It also refuses situations that need an operator's decision. LEASE_SEC is subtracted from the RPO, because the old
+    region can acknowledge writes for that long after the replicas are detached.
     """
     found = region_plan(status, other, rpo_sec - LEASE_SEC)
     nodes = list(status["nodes"].items())
-    # A fence may not have been replicated. But once a node is promoted, the old region fences itself.
+    # Look for a fence on the old primaries too, because it may not have been replicated. Skip that once our promotion
+    # has begun, because the old region then fences itself in response.
     if all(node.get("region") != status["region"] for _, node in nodes):
         nodes += status["peers"].items()
     theirs = [(n, node) for n, node in nodes if node.get("region") == other]
@@ -94,7 +100,10 @@ def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
 
 
 def read_lock(text: str, now: float) -> tuple[str, bool]:
-    """(why the runbook lock pauses takeovers or '', whether a drill of automatic failover holds it)."""
+    """Parse the runbook lock.
+
+    Return why it pauses takeovers ('' if it does not), and whether a drill of automatic failover holds it.
+    """
     try:
         lock = json.loads(text)
         if now - lock["heartbeat"] > LOCK_STALE_SEC:

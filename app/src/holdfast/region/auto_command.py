@@ -15,7 +15,8 @@ from .serving import RegionRefused
 from .witness import Witness, perform
 
 NOT_CONFIGURED = "there is no witness. Set witness_wanted in the inventory (docs/automatic-failover.md)"
-#: Agents take a moment to report that a runbook has ended or that the nodes have changed roles.
+#: How long to wait for the agents to report ready. They take a moment to notice that a runbook has ended or that the
+#: nodes have changed roles.
 REPORT_SEC = 6.0
 _SUMMARIES = {
     lease.ARMED: "is armed: the standby takes over if the active region is lost",
@@ -29,7 +30,10 @@ _SUMMARIES = {
 
 
 def on_terminal() -> bool:
-    """Whether both output streams go to a terminal. The host's wrapper says so for a container, which has none."""
+    """Whether stdout and stderr both go to a terminal.
+
+    A container has no terminal, so the host's `holdfast` wrapper passes the answer in HOLDFAST_TERMINAL.
+    """
     return os.environ.get("HOLDFAST_TERMINAL") == "1" or (sys.stdout.isatty() and sys.stderr.isatty())
 
 
@@ -42,7 +46,7 @@ def describe(result: dict[str, Any]) -> str:
 
 
 class Auto:
-    """Each method raises RegionRefused. The connections must have been started."""
+    """Shows, arms and disarms automatic failover. Start the connections first. Methods may raise RegionRefused."""
 
     def __init__(self, settings: NodeSettings, own: RegionNodes, peers: RegionNodes, witness: Witness) -> None:
         self._settings, self._own, self._peers, self._witness = settings, own, peers, witness
@@ -51,7 +55,11 @@ class Auto:
         return perform(steps, self._own, self._peers, self._witness)
 
     def status(self) -> dict[str, Any]:
-        """``claimable``: a manual failover to this region can wait out the leases instead of fencing."""
+        """Return the state of automatic failover.
+
+        "claimable" means that a manual failover to this region can wait for the old region's leases to expire instead
+        of fencing it.
+        """
         if self._settings.witness is None:
             return {"state": lease.OFF, "reason": NOT_CONFIGURED, "claimable": False}
         poll, view = self._own.poll(), self._witness.poll()
@@ -87,7 +95,7 @@ class Auto:
 
     def _check_agents(self, nodes: list[str]) -> None:
         deadline = time.monotonic() + REPORT_SEC
-        # ``lease.arm`` refuses a witness that does not answer or names no region.
+        # Skip this check if the witness is unreachable or does not name this region: ``lease.arm`` refuses then.
         while (view := self._witness.poll()) and view.record.region == self._settings.region:
             state, reason = auto.standby_readiness(view, nodes)
             if state == lease.ARMED:
@@ -97,7 +105,10 @@ class Auto:
             time.sleep(0.25)
 
     def disarm(self, confirmed: bool, if_new: bool = False) -> list[str]:
-        """Returns the nodes that were switched off. ``if_new``: only if no voter has a switch of its own."""
+        """Switch automatic failover off, and return the nodes on which it was switched off.
+
+        With ``if_new``, do nothing if any voter's failover switch was already set in its current incarnation.
+        """
         if self._settings.witness is None:
             raise RegionRefused(NOT_CONFIGURED)
         if if_new:

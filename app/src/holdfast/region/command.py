@@ -42,7 +42,8 @@ from .witness import Witness
 POLL_TIMEOUT_SEC = 2.0
 #: The timeout for a second poll if a node of this region timed out. A busy host is no reason to refuse.
 RETRY_TIMEOUT_SEC = 6.0
-#: A node rejects a guard change based on a poll older than this, by its own clock, in case this command was suspended.
+#: A node rejects a guard change that arrives more than this long after the poll, by the node's clock. This keeps a
+#: command that was suspended from acting on stale state.
 MOVE_WITHIN_MS = 10_000
 FIX = (
     "check the log of each node named above (a full disk stops Redis), fix it and run this again; exclude a "
@@ -58,7 +59,11 @@ class Exit(IntEnum):
 
 
 class RegionCommand:
-    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.await_expiry``."""
+    """Runs one subcommand of `holdfast region`.
+
+    ``port``: the port of the app instance in this container, if one runs.
+    ``waited``: the result of ``lease.await_expiry``, if the caller has already waited for the leases to expire.
+    """
 
     def __init__(self, settings: NodeSettings, audit: Audit, port: int, waited: Statuses | None = None) -> None:
         self._port, self._waited = port, waited or {}
@@ -147,7 +152,11 @@ class RegionCommand:
     def _lift_fence(
         self, epoch: int, confirmed: bool, result: dict[str, Any], other_lost: bool = False
     ) -> tuple[Exit, dict[str, Any], str]:
-        """Lift the fence at ``epoch``. ``other_lost``: the operator has given up the target of a switchover."""
+        """Lift the fence at ``epoch``.
+
+        ``other_lost``: the operator has declared the switchover's target region lost, so do not try to cancel the
+        switchover.
+        """
         own, peers = self._poll()
         self._check_recorded(own)
         moves = to_unfence(own, peers, self._region, epoch, confirmed)
@@ -207,7 +216,7 @@ class RegionCommand:
                 Exit.INCOMPLETE, result, f"{error}; {self._region} is fenced at {epoch} and is not serving"
             )
         self._disarm_after_opening(confirmed)
-        # The background settler does not know which nodes were excluded.
+        # Settle here, because the background settler does not know which nodes were excluded.
         if without and code == Exit.OK and not self._settled(epoch):
             settle_region(self._settings, without, log=_warn)
         return self._finish(code, result, message)
@@ -247,7 +256,10 @@ class RegionCommand:
         return code
 
     def _outwait(self, plan: Callable[[Statuses, Statuses], Promotion], epoch: int, without: frozenset[str]) -> None:
-        """Claim the witness and wait for the old region's leases to expire, unless it is fenced or already replaced."""
+        """Claim the witness and wait for the old region's leases to expire.
+
+        Do nothing if the old region is fully fenced or the promotion is already done.
+        """
         own, peers = self._poll()
         if plan(own, peers).done or len(fenced_at(peers, other_name(self._region, peers), epoch)) == len(own):
             return
@@ -257,7 +269,7 @@ class RegionCommand:
             raise RegionRefused("a node became a replica again or is unreachable; run this again")
 
     def _disarm_after_opening(self, confirmed: bool) -> None:
-        """A region that an operator has just activated must not depend on a witness that may name the other one."""
+        """Disarm automatic failover after an operator activates this region: the witness may name the other region."""
         try:
             if self._settings.witness:
                 self._failover.disarm(confirmed)
@@ -265,7 +277,7 @@ class RegionCommand:
             _warn(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {error}")
 
     def _auto(self, arguments: Namespace) -> int:
-        """On a terminal, `on` and `off` print a sentence instead of the JSON result and the audit line."""
+        """Run `region auto`. On a terminal, `on` and `off` print a sentence instead of JSON and an audit line."""
         as_json = arguments.json or arguments.switch == "status" or not on_terminal()
         result: dict[str, Any] = {}
         try:
@@ -333,7 +345,8 @@ class RegionCommand:
                 return self._finish(Exit.INCOMPLETE, result, f"{error}; the nodes are already marked recovering")
             if plan.mark:
                 return self._finish(Exit.INCOMPLETE, result, f"{', '.join(plan.mark)}: state changed; run this again")
-            if self._settings.witness and not history:  # a promoted region needs no lease until it is armed
+            # Turn the failover switch off, so that the promoted region needs no lease until it is armed.
+            if self._settings.witness and not history:
                 term = lease.switch(own).term
                 if failed := [n for n, g in plan.marked.items() if not self._own.set_switch(g, True, term)]:
                     return self._finish(Exit.INCOMPLETE, result, f"{', '.join(failed)}: state changed; run this again")
@@ -343,7 +356,8 @@ class RegionCommand:
                 return self._finish(Exit.INCOMPLETE, result, f"not all nodes are promoted; {FIX}")
             if history:
                 self._disarm_after_opening(arguments.confirm is not None)
-        if without and not self._settled(epoch):  # the background settler does not know which nodes were excluded
+        # Settle here, because the background settler does not know which nodes were excluded.
+        if without and not self._settled(epoch):
             settle_region(self._settings, without, log=_warn)
         own, _peers = self._poll()
         return self._finish(

@@ -62,7 +62,7 @@ class Entry:
 
     @property
     def written(self) -> str:
-        """The version that clients see. ``version`` is the one it is stored under, a tag in CP."""
+        """The version that clients see. In CP mode it can differ from ``version``, which is the stored tag."""
         return kinds.parse_leniently(self.kind).version(self.version)
 
     def includes(self, version: str) -> bool:
@@ -72,7 +72,7 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class ActiveRegion:
-    """The active region.
+    """The facts about the active region that are needed to classify a key.
 
     ``floors``: for each mode, the highest version whose tombstone was collected, or ''.
     ``restored``: it had a point-in-time restore at an epoch above the old region's.
@@ -117,7 +117,11 @@ class Classification:
 def classify(
     mode: str, old: Mapping[str, Entry], active: Mapping[str, Entry], serving: ActiveRegion, silent: int = 0
 ) -> Classification:
-    """Classify one key. ``old`` and ``active`` cover the nodes that have it. ``silent`` counts unread old nodes."""
+    """Classify one key.
+
+    ``old`` and ``active`` hold its entry on each node that has it. ``silent`` is the number of old nodes that were not
+    read.
+    """
     replaced = {v for held in (*old.values(), *active.values()) if held.replaced for v in held.replaced.split()}
     mine = _largest(mode, old, replaced)
     theirs = _largest(mode, active, replaced) if active else None
@@ -127,7 +131,9 @@ def classify(
         verdict = SAME if theirs is not None and theirs.written == mine.written else SUPERSEDED
     else:
         verdict = _verdict(mode, mine, theirs, replaced, serving)
-    if verdict == CONFLICT:  # even a higher version in the active region may not have seen any of these
+    # Count all old versions as unreplicated: even a higher version in the active region may have been written without
+    # seeing them.
+    if verdict == CONFLICT:
         missing = list(old.values())
     if serving.restored and verdict in (SAFE, CONFLICT):
         verdict = UNDONE
@@ -145,7 +151,7 @@ def _verdict(mode: str, mine: Entry, theirs: Entry | None, replaced: set[str], s
     if _written_since(mode, theirs.written if theirs else serving.floors.get(mode, ""), serving):
         if serving.seen_ms is None:
             known = was_replicated(mode, mine.written, serving.copied_ms, len(serving.names))
-        else:  # a version from before the promotion was replicated from the active region
+        else:  # the old region was promoted last, so its versions from before then came from the active region
             known = larger and epoch_of(mine.written) < serving.diverged_epoch
         return SUPERSEDED if known else CONFLICT
     return SUPERSEDED if larger else SAFE
@@ -187,7 +193,11 @@ def _largest(mode: str, held: Mapping[str, Entry], replaced: set[str]) -> Entry:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """``read``: the old nodes that can be read, with their guards; ``unread``: why the others cannot."""
+    """Which nodes the comparison reads.
+
+    ``read``: the readable old nodes, with their guards. ``unread``: why the other old nodes cannot be read. ``voters``:
+    the nodes to read in the active region.
+    """
 
     read: Mapping[str, Guard]
     unread: Mapping[str, str]
@@ -242,8 +252,8 @@ def _divergence_epoch(old_nodes: Statuses, active_nodes: Statuses, epoch: int) -
         return ours, True
     if theirs:
         return min(theirs), False
-    # No node has recorded it. Assume the lowest candidate: just above the old region's epoch, or one at which a node of
-    # the active region served before a fence.
+    # No node has recorded the promotion's epoch. Assume the lowest candidate: the epoch just above the old region's, or
+    # an epoch at which a node of the active region served before a fence.
     served = max((s.served_at for s in old_nodes.values()), default=epoch)
     return min(epoch, served + 1, *(s.fenced_epoch for s in active_nodes.values() if s.fenced_epoch)), False
 

@@ -40,7 +40,10 @@ class Lost:
 
 
 class Comparison(Walk):
-    """``lost`` yields the unreplicated writes. Afterwards, ``unread`` lists the old nodes not read completely."""
+    """Compares the old region's keys with the active region's.
+
+    ``lost`` yields the unreplicated writes. Afterwards, ``unread`` lists the old nodes that were not read completely.
+    """
 
     def __init__(self, plan: Plan, own: Reads, peers: Reads, silent: int) -> None:
         super().__init__(own, plan.read, plan.unread)
@@ -49,7 +52,7 @@ class Comparison(Walk):
         self.counts = {verdict: {"cp": 0, "ap": 0} for verdict in (SUPERSEDED, MOOT)}
 
     def lost(self) -> Iterator[Lost]:
-        """Raises ServingUnread."""
+        """Yield the unreplicated writes. Raises ServingUnread."""
         for page in self.pages():
             yield from self._classify_page(page)
 
@@ -99,7 +102,7 @@ class Comparison(Walk):
                     if stored is None:
                         stored = self._reply(other, self._own.plain(other, *_read_value_command(key)))
                 if stored is None:
-                    continue  # no readable node has it any more, which ``unread`` reports
+                    continue  # every node with this value has become unreadable, and is listed in ``unread``
                 if stored[0] != result.old.version.encode():
                     self.unread[result.nodes[0]] = "it was written to during the comparison: fence this region first"
                     continue

@@ -1,4 +1,4 @@
-"""When a standby agent considers the active region lost. Pure: no I/O, no clock.
+"""Decides when a standby agent considers the active region lost. Pure: no I/O, no clock.
 
 It is lost when one of these has lasted for the detection time:
 
@@ -23,11 +23,12 @@ from ..settings import LEASED
 from .lease import LEASE_SEC, switch, voters
 
 NO_HEARTBEAT, NO_LEASE = "no_heartbeat", "no_lease"
-#: The most that one round adds to a silence. A longer gap means that the observer itself was stalled.
+#: The most that one polling round adds to the time without a heartbeat. A longer gap between rounds means that the
+#: agent itself was stalled.
 MAX_STEP_SEC = 2.0
-#: After this much silence the active region's nodes are polled too.
+#: After this long without a replicated heartbeat, the agent also polls the active region's nodes.
 SUSPECT_SEC = 2.0
-#: A report that was not extended for this long is stale. Less than the shortest detection time.
+#: A no-lease report is stale if no worker has extended it for this long. This is below the shortest detection time.
 REPORT_GAP_MS = 3000
 #: A server's CLIENT LIST; None if it did not answer.
 Clients = Iterable[Mapping[str, str]] | None
@@ -54,7 +55,11 @@ class Silence:
 
 
 class Detector:
-    """Call ``observe`` once a round. While ``suspicious``, poll the active region and pass the result to ``loss``."""
+    """Detects the loss of the active region.
+
+    Call ``observe`` once per round. While ``suspicious`` is set, poll the active region and pass the result to
+    ``loss``.
+    """
 
     def __init__(self, active_region: str, detection_sec: float) -> None:
         self._region, self._detection_sec = active_region, detection_sec
@@ -62,7 +67,7 @@ class Detector:
         self.suspicious = False
 
     def observe(self, own: Statuses, witness_beat: int | None, elapsed_sec: float) -> dict[str, float]:
-        """Returns the seconds for which each replica has had no new heartbeat."""
+        """Record this round's heartbeats. Return the seconds for which each replica has had no new heartbeat."""
         unchanged = {n: self._silence.observe(n, s.heartbeat_ms, elapsed_sec) for n, s in own.items()}
         replicas_sec = _of_majority(unchanged.values())
         self._silent_sec = min(replicas_sec, self._silence.observe("", witness_beat, elapsed_sec))
@@ -72,14 +77,18 @@ class Detector:
     def loss(self, own: Statuses, peers: Statuses) -> Loss | None:
         if self._silent_sec >= self._detection_sec and not _has_quorum(peers, self._region):
             return Loss(NO_HEARTBEAT, self._silent_sec)
-        # A replica may lag, so it counts only in place of a primary that does not answer.
+        # Read each no-lease report from the primary. Its replica may lag, so use that only if the primary is
+        # unreachable.
         nodes = {n: peers[n] if peers[n].reachable else replica for n, replica in own.items()}
         seconds = _of_majority([_reported_sec(node) for node in nodes.values()])
         return Loss(NO_LEASE, seconds) if seconds >= self._detection_sec and not switch(nodes).off else None
 
 
 def _has_quorum(nodes: Statuses, region: str) -> bool:
-    """A restarted node votes only once it is confirmed, which may need a connection to the standby."""
+    """Whether a majority of the region's nodes can vote.
+
+    A restarted node counts only once it is confirmed, which may need a connection to the standby.
+    """
     confirmed = [g for g in voters(nodes, region) if nodes[g.node].is_confirmed or not nodes[g.node].confirmed]
     return len(confirmed) >= majority(len(nodes))
 
@@ -93,12 +102,12 @@ def _reported_sec(node: Status) -> float:
 
 
 def _of_majority(seconds: Collection[float]) -> float:
-    """The longest time that a majority has reached."""
+    """Return the longest duration that a majority of the values in ``seconds`` reach or exceed."""
     return sorted(seconds)[-majority(len(seconds))]
 
 
 def unreported_lease(witness: Clients, replicas: Collection[Clients]) -> bool:
-    """Whether a worker may hold a lease despite the report, because workers of release 76714929 never delete it.
+    """Whether a worker may hold a lease despite the no-lease report, which workers of release 76714929 never delete.
 
     Such workers appear as clients of the servers that grant leases: their last command is HGET on the witness, and
     HMGET on a replica. The polls of later releases end with another command (nodes/poll.py).

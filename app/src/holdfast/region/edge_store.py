@@ -21,8 +21,11 @@ from .lost_writes import ABSENT, Content
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """``code``: "ok", also for a read of a missing key, or the error's code. ``version`` is '' for a missing key.
-    ``now_ms``: the time by the service's clock."""
+    """The service's response to a read or write.
+
+    ``code``: "ok" or the error code. Reading a missing key is "ok", with an empty ``version``.
+    ``now_ms``: the time by the service's clock.
+    """
 
     code: str
     version: str = ""
@@ -33,7 +36,10 @@ class Reply:
 
 
 class EdgeStore:
-    """Its methods raise the client's Refused and NoAnswer, and UnicodeEncodeError for a key that is not UTF-8."""
+    """Reads and writes the keys of one mode through the edge.
+
+    Methods raise the client's Refused and NoResponse, and UnicodeEncodeError for a key that is not UTF-8.
+    """
 
     def __init__(self, client: Client, mode: str, timeout: float) -> None:
         self.client, self._timeout = client, timeout
@@ -53,7 +59,11 @@ class EdgeStore:
         return _from_json(await self.client.read(key, None, self._timeout), missing=OK)
 
     async def write(self, key: str, content: Content, seen: Reply) -> Reply:
-        """Store or delete, if possible only while the key is as ``seen``. ``content`` must be unexpired as of then."""
+        """Store ``content``, or delete the key if ``content`` has no value.
+
+        Where the service supports conditions, the write succeeds only if the key is unchanged since the read ``seen``.
+        ``content`` must not have expired by the time of that read.
+        """
         value, expires_ms = content.value, content.expires_ms
         query = "" if expires_ms is None else f"?ttl={(expires_ms - seen.now_ms) / 1000:.3f}"
         while self._has_v1:
@@ -96,8 +106,10 @@ def _from_json(answer: Response, missing: str = NOT_FOUND) -> Reply:
 
 
 def _now_ms(answer: Response) -> int:
-    """This machine's clock, kept within the second that the Date header names. A wrong clock here must not make a
-    value look expired, or change its deadline."""
+    """Estimate the service's time: the local clock, clamped to the second in the Date header.
+
+    A wrong local clock must not make a value look expired, or change its expiry time.
+    """
     now = time.time()
     try:
         date = parsedate_to_datetime(answer.headers.get(b"date", b"").decode()).timestamp()

@@ -12,7 +12,7 @@ from ..nodes.status import Status, Statuses, majority
 from .serving import RegionRefused, fenced_at, to_fence
 from .switchover import revocable
 
-#: Attempts to fence a node whose guard is changed concurrently by settling, a repair or a restart.
+#: How many times to try fencing a node whose guard is changed concurrently by settling, a repair or a restart.
 FENCE_ATTEMPTS = 5
 #: The interval for polling the replicas.
 PAUSE_SEC = 0.05

@@ -1,4 +1,7 @@
-"""Drives nodes/horizon.py in `holdfast replicate`. The zone's node stores the checkpoints, across restarts."""
+"""Advances the horizon up to which expired keys may be collected (nodes/horizon.py), in `holdfast replicate`.
+
+The checkpoints are stored on the zone's node, so that they survive a restart.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 
-#: Long enough to take over the lease of a killed predecessor.
+#: The delay before the first check: long enough to take over the zone's lease from a replicator that was killed.
 FIRST_CHECK_SEC = 15.0
 _KEYS = [scripts.GUARD, scripts.CP_STATE, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.LEASE_KEY]
 

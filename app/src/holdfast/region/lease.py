@@ -68,9 +68,11 @@ def replicas_grant(peers: Statuses) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """What the witness holds; the defaults are a blank one. ``region`` gets leases from it.
+    """The record on the witness. The defaults describe a blank witness.
 
-    ``term`` grows whenever the switches are set. ``epoch``: the highest that ``region`` reported, or that of the claim.
+    ``region``: the region to which the witness grants leases.
+    ``term``: a counter that rises whenever the nodes' failover switches are set.
+    ``epoch``: the highest region epoch that ``region`` has reported or, after a claim, the claimed epoch.
     """
 
     state: str = ""
@@ -87,7 +89,8 @@ class Step(Enum):
     POLL_PEERS = auto()
     #: The result is a Record, or None if the witness did not answer.
     READ_WITNESS = auto()
-    #: For the nodes on this host: record on disk that they start as primaries; stop their replication.
+    #: These act on this host's nodes. SAVE_ROLE records on disk that they start as primaries, and DETACH stops their
+    #: replication.
     SAVE_ROLE = auto()
     DETACH = auto()
 
@@ -128,12 +131,15 @@ def voters(own: Statuses, region: str) -> list[Guard]:
 
 
 def is_reset(record: Record, own: Statuses) -> bool:
-    """The witness is written first with each new term, so a node is ahead of it only if it was wiped or bypassed."""
+    """Whether the witness is blank, or its term is behind the nodes'.
+
+    Each new term is written to the witness first, so a node is ahead only if the witness was wiped or bypassed.
+    """
     return not record.state or record.term < switch(own).term
 
 
 def arm(region: str) -> Steps[None]:
-    """Run in the active region. Raises RegionRefused."""
+    """Arm automatic failover. Must run in the active region. Raises RegionRefused."""
     own = yield Step.POLL_OWN
     members = [g for g in voters(own, region) if g.state == MEMBER]
     if missing := sorted(set(own) - {g.node for g in members}):
@@ -151,9 +157,10 @@ def arm(region: str) -> Steps[None]:
 
 
 def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
-    """Run in the active region. Returns the nodes whose switch is off now. Raises RegionRefused.
+    """Disarm automatic failover, and return the nodes whose switch is now off. Raises RegionRefused.
 
-    ``confirmed``: an operator vouches that the unreachable nodes of the other region are not being promoted.
+    Must run in the active region. ``confirmed``: an operator vouches that the unreachable nodes of the other region are
+    not being promoted.
     """
     own = yield Step.POLL_OWN
     guards = voters(own, region)
@@ -168,8 +175,9 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
         yield from _check_standby(region, epoch, confirmed)
     else:
         if is_reset(record, own) or record.region != region:
-            # A takeover may be under way. It must see its claim after detaching, so erase the claim, then check that
-            # the nodes are not detached. The first check only spares a legitimate claim.
+            # A takeover may be under way. It continues only if it still sees its claim after detaching the replicas. So
+            # erase the claim, and then check that they are not detached. The check before erasing only avoids
+            # destroying a legitimate claim.
             yield from _check_standby(region, epoch, confirmed)
             erased = Record(OFF, "", term, record.epoch)
             yield from _must(Swap(record, erased))
@@ -188,8 +196,8 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
 def spread(region: str, own: Statuses, record: Record) -> Steps[None]:
     """Copy the failover switch to a repaired or new node.
 
-    Its replica can take over only if the switch is on, and its zone can serve alone only if it is off. ``record`` must
-    be read after ``own``: if it shows the nodes' term, no later ``arm`` had started.
+    The node's replica can take over only if the switch is on, and the node's zone can serve alone only if it is off.
+    Read ``record`` after ``own``: equal terms then prove that no later ``arm`` had started when ``own`` was read.
     """
     off = record.state == OFF
     if record.region == region and record.state != CLAIMED and switch(own) == Switch(record.term, off):
@@ -225,10 +233,10 @@ def _must(step: Swap | SetSwitch) -> Steps[None]:
 
 
 def unclaimable(record: Record | None, own: Statuses, region: str) -> str:
-    """Why ``region`` can neither claim the witness nor resume its claim; '' if it can.
+    """Return why ``region`` can neither claim the witness nor resume its claim, or '' if it can.
 
-    The replicas must show the switch on, at the witness's term. A witness that missed a manual failover is still armed,
-    but the region that it names needs no lease.
+    An armed witness is not enough: if it missed a manual failover, it names a region that now serves without a lease.
+    So the replicas must also show the failover switch on, at the witness's term.
     """
     if record is None:
         return NO_WITNESS
@@ -244,7 +252,7 @@ def unclaimable(record: Record | None, own: Statuses, region: str) -> str:
 
 
 def claim(region: str, epoch: int, by: str, note: str = "", without: Collection[str] = ()) -> Steps[Record]:
-    """Claim the witness, or find it claimed by this region. Raises RegionRefused."""
+    """Claim the witness and return the claim, or this region's existing one. Raises RegionRefused."""
     own = yield Step.POLL_OWN
     record: Record = yield Step.READ_WITNESS
     if reason := unclaimable(record, {n: s for n, s in own.items() if n not in without}, region):
@@ -257,7 +265,10 @@ def claim(region: str, epoch: int, by: str, note: str = "", without: Collection[
 
 
 def detach() -> Steps[None]:
-    """A node that restarted as a replica would grant leases again, so its role is saved first."""
+    """Detach this host's replicas.
+
+    Save their role first, because a node that restarted as a replica would grant leases again.
+    """
     yield Step.SAVE_ROLE
     yield Step.DETACH
 
@@ -282,7 +293,10 @@ def await_expiry(claimed: Record, without: Collection[str] = ()) -> Steps[Status
 
 
 def check_detached(own: Statuses, waited: Statuses) -> None:
-    """Run before each promotion step. A node that was a replica since ``await_expiry`` may have granted leases."""
+    """Raise RegionRefused unless the nodes have stayed detached since ``await_expiry``.
+
+    Call this before each promotion step: a node that was a replica in the meantime may have granted leases.
+    """
     if changed := [n for n, s in waited.items() if not own[n].primary or own[n].replication_id != s.replication_id]:
         raise RegionRefused(f"{', '.join(changed)}: restarted or replicated during the wait; run this again")
 
@@ -292,7 +306,7 @@ def _is_claim(record: Record | None, claimed: Record) -> bool:
 
 
 def hand_over(region: str, epoch: int) -> Steps[None]:
-    """After a manual promotion: stop the witness from naming the old region. The new one does not depend on this."""
+    """Point the witness at ``region`` after a manual promotion. The region can serve even if this fails."""
     own = yield Step.POLL_OWN
     record = yield Step.READ_WITNESS
     if record is not None and (record.epoch < epoch or (record.state, record.region) == (CLAIMED, region)):

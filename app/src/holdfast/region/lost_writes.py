@@ -20,13 +20,17 @@ from ..errors import SettingsError
 
 STDOUT = "-"
 _FIELDS = {"face", "key", "kind", "value", "version", "class", "there"}
-#: A replay turns a deadline into a TTL and the service turns it back, which shifts it by the clocks' difference.
+#: Expiry times this close count as equal. A replay sends the expiry time as a TTL and the service converts it back,
+#: which shifts it by the clock skew.
 SAME_DEADLINE_MS = 5000
 
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """What a key holds. ``value`` None: nothing. ``expires_ms``: the deadline in Unix milliseconds, if there is one."""
+    """A key's value and expiry time.
+
+    ``value`` is None if the key is absent. ``expires_ms`` is in Unix milliseconds, or None if the key does not expire.
+    """
 
     value: bytes | None
     expires_ms: int | None = None
@@ -38,7 +42,7 @@ class Content:
 
     @staticmethod
     def of(record: dict[str, Any]) -> Content:
-        """Inverse of ``fields``. Raises ValueError."""
+        """Parse the JSON fields that ``fields`` produces. Raises ValueError."""
         if record["kind"] == "tombstone":
             return ABSENT
         text, binary, expires = record["value"], record.get("value_base64"), record.get("expires")
@@ -69,7 +73,7 @@ ABSENT = Content(None)
 
 
 def there_field(version: str, deleted: bool, expires_ms: int | None) -> dict[str, Any]:
-    """A line's ``there``: what the serving region held."""
+    """Build a line's "there" field: the key's state in the active region at the time of the comparison."""
     there = {"version": version, "kind": "tombstone" if deleted else "value"}
     return there if expires_ms is None else {**there, "expires": expires_ms}
 

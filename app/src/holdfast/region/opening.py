@@ -59,12 +59,14 @@ class History:
 def history(region: str, nodes: Statuses) -> History:
     begun = opening_begun(region, nodes)
     voted = {n: g for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None and _had_vote(s, g)}
-    # Nodes that an interrupted opening has already unfenced have no newer data than the others.
+    # If an interrupted opening has already unfenced a node, use its epoch from before the fence: its data is no newer
+    # than that of the other nodes.
     served = {
         n: nodes[n].fenced_epoch or begun if g.region_epoch == begun else nodes[n].served_at for n, g in voted.items()
     }
     pairs = Counter((served[n], g.membership_epoch) for n, g in voted.items())
-    # While the membership epoch is being raised, the nodes are split between two epochs.
+    # Among nodes at the highest region epoch, pick the most common membership epoch. They may be split between two
+    # while it is being raised.
     last = max(pairs, key=lambda pair: (pair[0], pairs[pair], pair[1]), default=(0, 0))
     guards = {n: g for n, g in voted.items() if (served[n], g.membership_epoch) == last}
     beats = [beat for n in guards if (beat := nodes[n].heartbeat_ms)]
@@ -104,7 +106,10 @@ def promotion_begun(region: str, nodes: Statuses) -> int:
 
 
 def why_closed(mine: History, theirs: History) -> tuple[str, str]:
-    """Return UNCONFIRMED, TWO_REGIONS or FENCED, and a description. ``mine`` is the most recently active region."""
+    """Return why no region is active (UNCONFIRMED, TWO_REGIONS or FENCED), and a description.
+
+    ``mine`` is the most recently active region.
+    """
     if mine.epoch and mine.epoch == theirs.epoch:
         text = f"split brain: {mine.region} and {theirs.region} both served at region epoch {mine.epoch}; both stopped"
         return TWO_REGIONS, text

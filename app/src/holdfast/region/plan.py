@@ -19,8 +19,8 @@ from .serving import RegionRefused
 
 # Added to the replicas' epoch if the other region is unreachable, because it may have been fenced and reopened since.
 UNREACHABLE_EPOCH_MARGIN = 10
-# A dead primary's replica keeps ageing while the operator reads the plan, so Preflight allows only this share of the
-# tombstone grace.
+# Preflight lets a replica fall behind the newest one by only this fraction of the tombstone grace, because the replica
+# of a dead primary falls further behind while the operator reads the plan.
 GRACE_SHARE = 0.95
 # Added to a suggested accept_data_loss, since the lag keeps growing until the runbook is run again.
 RETRY_SECONDS = 300
@@ -73,7 +73,8 @@ def _unfinished_epoch(
     marked = any(
         node.get("region_epoch") == epoch and node.get("state") == "recovering" for node in new
     ) or _is_unsettled(new, epoch)
-    # Voters at this epoch mean that it finished or was rolled back. *Promoted* nodes may mean an interruption.
+    # Voters at this epoch mean that the failover finished or was rolled back. *Promoted* nodes in the new region do not
+    # count, because their promotion may have been interrupted.
     ended = [node for node in old + replicas if node.get("state") in VOTING] + [
         node for node in new if node.get("state") == "member"
     ]
@@ -81,7 +82,10 @@ def _unfinished_epoch(
 
 
 def _next_epoch(status: dict[str, Any], other: str) -> int:
-    """The epoch for a new change: well above the known one, unless a quorum of the other region reports its own."""
+    """Return the epoch for a new failover or switchover.
+
+    Add a margin to the highest known epoch, unless a majority of the other region's primaries report their epoch.
+    """
     seen = len(_primaries(status["peers"], other)) >= majority(len(status["peers"]))
     return int(status["epoch"]) + (1 if seen else UNREACHABLE_EPOCH_MARGIN)
 
@@ -89,7 +93,7 @@ def _next_epoch(status: dict[str, Any], other: str) -> int:
 def _is_unsettled(ours: list[dict[str, Any]], epoch: int) -> bool:
     """Whether nodes are promoted but none is a member yet, so that the promotion can still be repeated.
 
-    It may have left a node out, or not have settled without it. Restores do not count, because
+    The promotion may have missed a node, or may not yet have settled without that node. Restores do not count, because
     runbooks/restore_region.yml resumes those.
     """
     latest = [node for node in ours if node.get("region_epoch") == epoch and node.get("history") != epoch]
@@ -149,7 +153,10 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
 
 
 def _dry_run(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
-    """Why the promotion would be refused, and the nodes to give up so that it is not; None if that does not help."""
+    """Return (reasons why the promotion would be refused, nodes to exclude for it to succeed).
+
+    The second item is None if excluding nodes does not help.
+    """
     try:
         _check_promotion(status, epoch, without)
     except UnfitNodes as unfit:
@@ -161,11 +168,13 @@ def _dry_run(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tup
 
 
 def _cp_lag(nodes: Nodes, lags: dict[str, float]) -> float | None:
-    """Seconds of acknowledged CP writes that may be lost; None if there is no bound. ``nodes``: all of the region's.
+    """Return how many seconds of acknowledged CP writes may be lost, or None if there is no bound.
 
-    Each such write is on a majority of the primaries, so any replicas that intersect every majority hold all writes
-    older than the stalest of them: with an odd number of nodes, the median. A replica that is missing from ``lags``
-    counts as infinitely stale. So does that of a primary under repair, which may have lost acknowledged writes.
+    Each such write is on a majority of the primaries. So a set of replicas that intersects every majority has all
+    writes older than the largest lag in that set. With an odd number of nodes, the best such bound is the median lag.
+
+    ``nodes`` must list all nodes of the region. A replica counts as infinitely stale if it is missing from ``lags``, or
+    if its primary is under repair and so may have lost acknowledged writes.
     """
     voters = sorted(
         lag
@@ -195,7 +204,10 @@ def _over_rpo(region: str, other: str, nodes: Nodes, lag: float | None, stalest:
 
 
 def _loss(lag: float | None, lags: dict[str, float], without: frozenset[str]) -> list[str]:
-    """For the operator. An AP write is acknowledged by a single node, so its bound is the stalest replica."""
+    """Describe the worst-case data loss for the operator.
+
+    A single node acknowledges an AP write, so the stalest replica determines the AP loss.
+    """
     stalest = max(lags, key=lags.__getitem__, default="")
     cp = "unknown" if lag is None else f"{lag:.1f} s (median replica)"
     ap = f"{lags[stalest]:.1f} s (stalest replica, {stalest})" if lags else "unknown"
@@ -257,7 +269,7 @@ def region_plan(
     lags = {name: lag for name, node in replicas.items() if (lag := _lag(node, peers.get(name, {}))) is not None}
     lag = _cp_lag(status["nodes"], lags)
     accepted = accept_data_loss > 0 if lag is None else lag <= max(rpo_seconds, accept_data_loss)
-    # Once a node is marked as this region's own, the loss was accepted and the only way is forward.
+    # Skip the RPO check once the promotion has marked a node: the loss was already accepted, and there is no rollback.
     if given_up is not None and not accepted and not _primaries(nodes, region):
         refusals.append(_over_rpo(region, other, replicas, lag, max(lags.values(), default=0), rpo_seconds))
     cut_off = [
@@ -277,7 +289,10 @@ def region_plan(
 
 
 def region_serves(status: dict[str, Any], other: str) -> list[str]:
-    """Why the region that gave ``status`` is not the only active one; empty if it is, or was fenced for this move."""
+    """Check that the region that reported ``status`` is the only active one, and return the refusals.
+
+    A region that was fenced by an unfinished switchover passes too, so that the switchover can resume.
+    """
     region, nodes, peers = status["region"], status["nodes"], status["peers"]
     if has_quorum(peers, other) and _epoch(peers, other) > _epoch(nodes, region):
         return [f"{other} is already active. To make {region} its standby, run: {_follow_command(region)}"]

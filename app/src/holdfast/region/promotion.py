@@ -25,7 +25,11 @@ class UnfitNodes(RegionRefused):
 
 @dataclass(frozen=True, slots=True)
 class Promotion:
-    """The remaining work. ``mark``: replicas to set to *recovering*. ``marked``: those already set."""
+    """The remaining work of a promotion.
+
+    ``mark``: replicas that must still be set to *recovering*. ``marked``: nodes that are *recovering* and must still be
+    promoted.
+    """
 
     mark: dict[str, Guard]
     marked: dict[str, Guard]
@@ -56,7 +60,7 @@ def promote_plan(
     _check_replicas(own, replicated, included, ours, region, epoch)
     check_histories(own, included, replicated)
     _check_restore_times({n: own[n].restored_to for n in included if n not in promoted})
-    # On a node that is not marked yet, copied_ms is replicated from an earlier promotion.
+    # Use copied_ms only on marked nodes. On the others, it is a replicated leftover of an earlier promotion.
     beats = {n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in included}
     check_ages(beats, grace_sec)
     check_horizon(own, beats)
@@ -111,7 +115,8 @@ def _check_replicas(
     if len(sources) > 1:
         raise RegionRefused(f"the nodes are replicas of different regions ({', '.join(sorted(sources))})")
     for node, guard in replicated.items():
-        # The epoch of a fence has no writes, unless the region fenced itself at the epoch at which it served.
+        # The promotion may reuse a fence's epoch, because nothing was written at it. The exception is a region that
+        # fenced itself at the epoch at which it served.
         written = guard.state != FENCED or (own[node].fenced_epoch or 0) >= epoch
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and written):
             raise RegionRefused(
@@ -175,12 +180,14 @@ def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
 
 
 def check_horizon(own: Statuses, times_ms: Mapping[str, int | None]) -> None:
-    """Refuse a copy from before another one's horizon (nodes/horizon.py). ``times_ms``: when each copy's data ends.
+    """Refuse a node whose data predates another node's collection of expired keys (nodes/horizon.py).
 
-    A replica that merely lags passes, because it holds the horizon back. This finds old disks and backups.
+    ``times_ms``: the time at which each node's data ends. This catches old disks and backups. A replica that merely
+    lags passes, because the collection horizon waits for it.
     """
     known = {n: ms for n, ms in times_ms.items() if ms}
-    # A time below the node's own horizon is a heartbeat that had stopped, as in a region without a standby.
+    # Ignore the horizon of a node whose own time is before that horizon: its heartbeat had stopped, as it does in a
+    # region without a standby.
     horizon = max((own[n].horizon_ms for n, ms in known.items() if own[n].horizon_ms <= ms), default=0)
     if old := [n for n, ms in known.items() if ms < horizon]:
         raise UnfitNodes(
@@ -208,5 +215,8 @@ def _check_peers(peers: Statuses, region: str, epoch: int) -> None:
 
 
 def marked_guard(region: str, node: str, epoch: int, fresh: str, names: Iterable[str] = ()) -> Guard:
-    """The guard for step 1. ``fresh``: a new incarnation. ``names``: the membership, which older guards lack."""
+    """Return the *recovering* guard with which a promotion marks a node (step 1 in region/serving.py).
+
+    ``fresh``: a new incarnation. ``names``: the membership to record, which older guards lack.
+    """
     return Guard(RECOVERING, region, node, epoch, 1, fresh, recorded(names))

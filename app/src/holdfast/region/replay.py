@@ -6,7 +6,7 @@ read. Otherwise it can overwrite another client's write made in between.
 
 A value keeps its deadline. If that has passed, the key is deleted instead, as it would have expired.
 
-One JSON object on standard output. Exit codes: ``Exit``.
+The command prints one JSON object on standard output. ``Exit`` lists the exit codes.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ def classify(line: dict[str, Any], present: Reply, epoch: int) -> End | None:
 
 
 def execute(arguments: Namespace) -> int:
-    """Raises SettingsError."""
+    """Run the command and return its exit code. Raises SettingsError."""
     path = Path(arguments.file)
     if not 0 < arguments.rate <= 10_000:
         raise SettingsError(f"--rate is {arguments.rate:g}: it must be above 0 and at most 10000 per second")
@@ -119,7 +119,7 @@ class _Tally:
 class Replay:
     def __init__(self, path: Path, summary: dict[str, Any], arguments: Namespace, targets: tuple[Target, ...]) -> None:
         self._path, self._epoch = path, int(summary["epoch"])
-        # Absent from `backup compare-keys` files.
+        # Files from `backup compare-keys` have no parted_epoch.
         self._diverged_epoch = int(summary.get("parted_epoch") or self._epoch)
         self._classes = frozenset(arguments.classes or [SAFE])
         self._keys, self._drills = frozenset(arguments.key), arguments.drills
@@ -230,4 +230,4 @@ class Replay:
 
 
 class _Failed(Exception):
-    """This line could not be written back now."""
+    """One write could not be replayed. The replay continues with the others."""

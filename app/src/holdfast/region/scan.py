@@ -56,7 +56,7 @@ class Call:
         return future
 
     def result(self) -> Any:
-        """Wait for the reply. Raises Unread."""
+        """Wait for the reply. Raises ReadFailed."""
         outcome = self._future.result()
         for _attempt in range(1, ATTEMPTS):
             if isinstance(outcome, Answer):

@@ -143,7 +143,10 @@ def to_unfence(
 
 
 def check_above(peers: Statuses, region: str, epoch: int) -> None:
-    """Refuse an epoch not above the other region's, even with --confirm: this region would fence itself again."""
+    """Refuse unless ``epoch`` is above the epoch at which the other region served.
+
+    --confirm does not override this, because this region would only fence itself again.
+    """
     peer_epoch, peer = served_by(peers, region)
     if peer_epoch >= epoch:
         raise RegionRefused(

@@ -60,7 +60,7 @@ def settle(
     without: frozenset[str] = frozenset(),
     copy: bool = True,
 ) -> Steps[dict[str, Guard]]:
-    """Return the guards of the new members, which are empty if there was nothing to do.
+    """Settle the promoted nodes. Return the new members' guards, or {} if there was nothing to do.
 
     The tests pass ``copy=False`` as a negative control.
     """

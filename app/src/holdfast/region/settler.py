@@ -34,7 +34,7 @@ def settle_region(
     progress: Progress = lambda _phase, _source, _scanned, _copied: None,
     log: Callable[[str], None] = lambda _message: None,
 ) -> dict[str, Guard]:
-    """Returns the guards of the nodes that were made members now. Raises Stopped."""
+    """Settle the region, and return the guards of the nodes that this call made members. Raises Stopped."""
     with RepairNodes(settings) as nodes:
         states = nodes.drive(inspect_nodes(nodes.names))
         check_recorded(states, nodes.names)

@@ -29,7 +29,7 @@ from .promotion import promote_plan
 from .serving import RegionRefused, to_unfence
 
 OFFERED, COMMITTED, CANCELLED = "offered", "committed", "cancelled"
-#: The replicas get this long to show the fence. Clients wait meanwhile.
+#: How long to wait for the fence to reach the replicas. Clients are not served during this time.
 CATCH_UP_SEC = 10.0
 
 
@@ -43,7 +43,10 @@ class Step(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """Replace these guards of old primaries, each only if it is still as ``seen``. ``offer``: a record to add."""
+    """Set the old primaries' guards to ``guards``, skipping any that changed since the poll ``seen``.
+
+    ``offer``: a switchover record to store in the same step, or ''.
+    """
 
     seen: Statuses
     guards: dict[str, Guard]
@@ -72,7 +75,7 @@ def _epoch(node: Status) -> int:
 
 
 def committed(nodes: Statuses, epoch: int) -> bool:
-    """``nodes``: the old primaries, or their replicas, which show the same votes."""
+    """Whether a majority has recorded COMMITTED. ``nodes`` may be the old primaries or their replicas."""
     return sum(node.switchover == record(epoch, COMMITTED) for node in nodes.values()) >= majority(len(nodes))
 
 
@@ -95,7 +98,10 @@ def _cannot_commit(old: Statuses, epoch: int, votes: tuple[str, ...]) -> bool:
 
 
 def pending(old: Statuses, new: Statuses, region: str) -> int:
-    """The epoch of the switchover that fenced ``region``, unless either region is seen to have served since; else 0."""
+    """Return the epoch of the switchover that fenced ``region``.
+
+    Return 0 if there is none, or if either region is known to have served since.
+    """
     own = [node for name, node in old.items() if node.own_guard(region, name)]
     epoch = max(map(_epoch, own), default=0)
     return epoch if all(node.served_at < epoch for node in own) and served_by(new, region)[0] < epoch else 0
@@ -121,7 +127,10 @@ def _refusal(epoch: int) -> str:
 
 
 def cancel(old: Statuses, new: Statuses, region: str) -> Steps[None]:
-    """Before lifting the fence that ``old`` shows: make sure that no worker promotes. Raises RegionRefused."""
+    """Cancel a pending switchover, so that no worker promotes the new region.
+
+    Call this before lifting the old region's fence. Raises RegionRefused if the switchover may be committed.
+    """
     if epoch := pending(old, new, region):
         yield Vote(epoch, CANCELLED)
         if not _cannot_commit((yield Step.POLL_OLD), epoch, (CANCELLED,)):
@@ -130,7 +139,7 @@ def cancel(old: Statuses, new: Statuses, region: str) -> Steps[None]:
 
 @dataclass(frozen=True, slots=True)
 class Switchover:
-    """From the region ``old`` to ``new``. ``grace_sec``: TOMBSTONE_GRACE_SEC."""
+    """A switchover from the region ``old`` to the region ``new``. ``grace_sec`` is TOMBSTONE_GRACE_SEC."""
 
     old: str
     new: str
@@ -157,7 +166,8 @@ class Switchover:
                 reason = self._unready(old, new)
                 if elapsed >= CATCH_UP_SEC:
                     raise RegionRefused(reason or "the fence was not written in time")
-                if reason or elapsed >= CATCH_UP_SEC / 2:  # a worker that has given up would not promote its nodes
+                # Do not fence close to the timeout: another worker may give up, and would not promote its nodes.
+                if reason or elapsed >= CATCH_UP_SEC / 2:
                     continue
             if missed := {name: guard for name, guard in guards.items() if guard.region_epoch < self.epoch}:
                 fences = {name: replace(guard, state=FENCED, region_epoch=self.epoch) for name, guard in missed.items()}
@@ -192,7 +202,7 @@ class Switchover:
         return names and f"{names} in {self.new} did not catch up within {CATCH_UP_SEC:g} s"
 
     def _unfit(self, new: Statuses) -> str:
-        """Why the promotion would be refused."""
+        """Return why promoting the new region would be refused, or '' if it would not."""
         detached = {name: replace(node, role="primary") for name, node in new.items()}
         try:
             promote_plan(detached, {}, frozenset(), self.new, self.epoch, self.grace_sec)

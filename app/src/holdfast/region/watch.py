@@ -33,9 +33,11 @@ from .lease import Lease, replicas_grant
 from .serving import may_confirm, to_self_fence
 from .witness import Witness
 
-#: Added to the network timeout, which the first poll uses up if the other region is unreachable.
+#: ``start`` waits this much longer than the network timeout, because the first poll takes the whole timeout if the
+#: other region is unreachable.
 FIRST_POLL_MARGIN_SEC = 0.5
-#: A confirmation must arrive this soon after the poll, by the node's clock. Later, the other region may be promoted.
+#: A confirmation must reach the node this soon after the poll, by the node's clock. After that, the other region may
+#: have been promoted.
 CONFIRM_WITHIN_MS = 3000
 #: Several processes write the heartbeat, so one that is younger than this is not overwritten.
 HEARTBEAT_MS = 800
@@ -139,9 +141,10 @@ class PeerWatch:
 
 
 class LeaseWatch(PeerWatch):
-    """The watch for `serve` with a witness. It also renews the worker's lease (region/lease.py).
+    """The PeerWatch that `serve` uses if there is a witness. It also renews the worker's lease (region/lease.py).
 
-    The polls of both regions' nodes normally renew it, so the witness is read only while the standby grants no lease.
+    Polling the nodes of both regions normally renews the lease, so the witness is read only while the standby grants
+    none.
     """
 
     def __init__(self, settings: Settings, nodes: Nodes, lease: Lease) -> None:
@@ -180,7 +183,10 @@ class LeaseWatch(PeerWatch):
         self._learn(peers)
 
     def _report_lease(self) -> None:
-        """See region/detection.py. Never blocks, and sends nothing while every worker has a lease."""
+        """Extend the nodes' no-lease report if this worker has no lease, or else delete it (region/detection.py).
+
+        Never blocks, and sends nothing while every worker has a lease.
+        """
         held = ticks.boottime() < self._lease.until
         deadline = time.monotonic() + self._settings.network_timeout_sec
         for node in self._nodes.names:
@@ -190,7 +196,7 @@ class LeaseWatch(PeerWatch):
 
 
 class RegionWatch(PeerWatch):
-    """The watch for `replicate`. It also fences and confirms this region's nodes, and writes their heartbeats."""
+    """The PeerWatch of `replicate`. It also fences and confirms this region's nodes, and writes their heartbeats."""
 
     def __init__(self, settings: Settings, nodes: Nodes, metrics: Metrics, notify: Notify) -> None:
         super().__init__(settings, nodes)
@@ -271,7 +277,7 @@ class RegionWatch(PeerWatch):
         return ", ".join(waiting)
 
     def _heartbeat(self) -> None:
-        """Write the heartbeats. In this class, ``_poll`` reads them."""
+        """Write a heartbeat to each usable node. Unlike PeerWatch, this class reads heartbeats in ``_poll``."""
         deadline = time.monotonic() + self._settings.network_timeout_sec
         keys = [scripts.GUARD, scripts.HEARTBEAT]
         for node in self._nodes.names:

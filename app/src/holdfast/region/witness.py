@@ -1,4 +1,4 @@
-"""The connection to the witness, and the steps of region/lease.py on real nodes."""
+"""The client for the witness, and the driver that runs the procedures of region/lease.py on real nodes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ class Witness:
         return self.links.plain([(NAME, ("HGET", scripts.WITNESS, "region"))], self._timeout)
 
     def poll(self, *arguments: Any) -> View | None:
-        """``arguments``: see witness_poll.lua. None if it does not answer."""
+        """Read the witness, or return None if it does not answer.
+
+        ``arguments`` can also send it a heartbeat or an agent's report: see witness_poll.lua.
+        """
         reply = self._run(scripts.WITNESS_POLL, list(arguments))
         if reply is None:
             return None
@@ -67,7 +70,7 @@ def perform(
     witness: Witness,
     on_host: Callable[[Step], None] | None = None,
 ) -> R:
-    """Run a procedure to its end. ``on_host`` does the steps that only the agent can do."""
+    """Run a procedure of region/lease.py. ``on_host`` performs SAVE_ROLE and DETACH, which only the agent can do."""
 
     def execute(step: Action) -> Any:
         match step:
