@@ -55,7 +55,7 @@ x-command: &command
   secrets: [secret_key, redis_password, api_tokens]
   tmpfs:
     - /tmp:size=16m,mode=1777
-  # Longer than DRAIN_SEC and the longest request together.
+  # Must exceed DRAIN_SEC plus the longest request.
   stop_grace_period: 20s
   deploy:
     resources:
@@ -80,10 +80,10 @@ x-app: &app
 
 x-environment: &environment
   REGION: local
-  # .env.example sets 2. An .env from before format 2 leaves its volumes on format 1.
+  # .env.example sets DATA_FORMAT=2. An older .env does not set it, so its existing data stays in format 1.
   DATA_FORMAT: ${DATA_FORMAT:-1}
   NODES: db_g1=db_g1:6379,db_g2=db_g2:6379,db_g3=db_g3:6379
-  # The nodes' network is internal: it has no way out of this machine, and nothing on it is published.
+  # TLS is not needed: the nodes' network is internal to this machine, and publishes no ports.
   REDIS_TLS: "off"
   # There is no edge here, so X-Forwarded-For is not trusted.
   TRUSTED_PROXY_COUNT: "0"
@@ -112,7 +112,7 @@ services:
     environment: {REDIS_NODE_ID: db_g3, REDIS_NODE_INIT: "true"}
     volumes: [./compose/redis:/etc/redis:ro, db_g3:/data]
 
-  # Runs once and ends; running it again changes nothing.
+  # Initializes the empty nodes, then exits. Running it again changes nothing.
   bootstrap:
     <<: *command
     command: [bootstrap]

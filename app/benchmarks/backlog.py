@@ -38,7 +38,7 @@ _FIELDS = ("state", "region", "node", "region_epoch", "membership_epoch", "incar
 
 
 def row(number: int, entries: int) -> tuple[str, str]:
-    """(key, value) of a write."""
+    """Return the key and value of write number ``number``."""
     return f"customer:{number % max(1, entries // WRITES_PER_KEY):08d}:profile", f"{VALUE}{number}"
 
 
@@ -50,7 +50,7 @@ def long_timeout_client(node: Node) -> Any:
 
 
 def fill(node: Node, entries: int) -> float:
-    """Writes per second, through ap_write.lua in pipelines of 1000."""
+    """Make ``entries`` writes through ap_write.lua, in pipelines of 1000. Return the writes per second."""
     client = long_timeout_client(node)
     guard = Guard.from_fields(client.hmget(scripts.GUARD, *_FIELDS))
     if guard is None:
@@ -101,7 +101,7 @@ def position(node: Node) -> int:
 
 
 def drain(cluster: Cluster, entries: int) -> tuple[float, float]:
-    """(rows per second, CPU seconds of the replicator)."""
+    """Run the replicator until the backlog is drained. Return (rows per second, its CPU seconds)."""
     reader = cluster.nodes[READER]
     before = position(reader)
     replicator = cluster.run("replicate", "ap", READER, USUAL)

@@ -36,7 +36,7 @@ class _TimeUp(Exception):
 
 
 class HoldfastCounter(Client):
-    """One client on one connection. It begins no read after ``until``."""
+    """A counter client on a single connection. After the monotonic time ``until``, ``get`` raises _TimeUp."""
 
     def __init__(self, port: int, ca_file: Path, token: str) -> None:
         super().__init__([f"https://127.0.0.1:{port}"], token, ca_file=str(ca_file))
@@ -91,7 +91,7 @@ def as_base64(text: str) -> str:
 
 
 def etcd_swap(key: str, value: str, revision: str | None) -> str:
-    """A transaction that writes if the key is at ``revision``, or absent for None."""
+    """Build an etcd transaction that writes only if the key is at ``revision`` (None: only if it is absent)."""
     compare = {"key": as_base64(key), "target": "MOD", "mod_revision": revision or "0"}
     put = {"key": as_base64(key), "value": as_base64(value)}
     return json.dumps({"compare": [compare], "success": [{"request_put": put}]})
@@ -99,7 +99,7 @@ def etcd_swap(key: str, value: str, revision: str | None) -> str:
 
 @dataclass(frozen=True)
 class Contention:
-    """``rate``: updates a second. ``failed``: the share of requests that got a 5xx."""
+    """The result of a contention run. ``rate``: updates a second. ``failed``: the share of requests that got a 5xx."""
 
     updates: int
     rate: float
@@ -108,7 +108,10 @@ class Contention:
 
 
 def contend(reader: HoldfastCounter, writers: list[HoldfastCounter], key: str, seconds: float) -> Contention:
-    """``key`` must be new. Closes the clients. Raises BenchmarkError if an update was lost or applied twice."""
+    """Have ``writers`` increment one counter for ``seconds`` while ``reader`` reads it.
+
+    ``key`` must be new. Closes the clients. Raises BenchmarkError if an update was lost or applied twice.
+    """
     until, finished, latencies = time.monotonic() + seconds, list[float](), []
 
     def increment(client: HoldfastCounter) -> None:

@@ -1,6 +1,7 @@
-"""Delays TCP on 127.0.0.1, in a process of its own: ``distance.py ROUND_TRIP_MS PORT...``.
+"""A TCP proxy that adds latency on 127.0.0.1. Run it as ``distance.py ROUND_TRIP_MS PORT...``.
 
-Prints one line of JSON: the proxy's port for each given one, and the round trip as measured, which timers lengthen.
+Prints one line of JSON with the proxy port for each PORT and the measured round trip. Timer delays make that longer
+than ROUND_TRIP_MS.
 """
 
 from __future__ import annotations

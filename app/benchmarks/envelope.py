@@ -110,7 +110,10 @@ class Envelope:
             row["peak_mib"] = node_mib(self.first)
 
     def restore(self) -> None:
-        """The restored copy of the first node then serves as the second, under that node's guard."""
+        """Time a backup and restore of the first node.
+
+        The restored data replaces the second node's, except for its guard.
+        """
         store, guard = self.root / "store", client_of(self.second).hgetall(GUARD)
         self.second.kill()
         self.second.wipe()
@@ -150,7 +153,11 @@ class Envelope:
         self.same_size(self.replica, self.first)
 
     def fail_over(self) -> None:
-        """A replica has exactly its primary's data, so the other two nodes stand in for their replicas."""
+        """Time the settle and AP merge steps of a failover.
+
+        Only the first node has a real replica. The other two stand in for their replicas, which would hold the same
+        data.
+        """
         self.first.kill()
         client_of(self.replica).execute_command("REPLICAOF", "NO", "ONE")
         self.region.name, self.region.nodes[self.first.name] = "east", self.replica
@@ -218,7 +225,8 @@ def obstacle(data_bytes: int, directory: Path) -> str:
     if not directory.is_dir():
         return f"{directory} is not a directory: create it, or change --directory"
     disk = shutil.disk_usage(directory)
-    if disk.free < (needed := data_bytes * COPIES_ON_DISK + disk.total // 10):  # `collect` keeps a tenth free
+    # `holdfast backup collect` keeps a tenth of the disk free.
+    if disk.free < (needed := data_bytes * COPIES_ON_DISK + disk.total // 10):
         return f"needs {needed / 1e9:.1f} GB in {directory}, and {disk.free / 1e9:.1f} GB are free: change --directory"
     return ""
 

@@ -1,6 +1,6 @@
 -- The envelope benchmark's data set, generated inside Redis. Key n always has the same version and value.
 -- ARGV: action, mode ('cp', 'ap' or 'plain'), first n, last n, step, value length, random text to cut the values from.
--- 'load' writes keys without logging them, 'write' logs them, 'delete' removes them, 'check' only reads.
+-- 'load' writes keys but bypasses the AOF, 'write' writes them normally, 'delete' removes them, 'check' only reads.
 -- Returns the number of keys that 'check' found missing or different.
 local action, mode, length, text = ARGV[1], ARGV[2], tonumber(ARGV[6]), ARGV[7]
 local field = mode == 'cp' and 't' or 'ver'

@@ -17,9 +17,10 @@ from pki import authority, certificate
 from two_regions import Region
 
 TEMPLATE = Path(__file__).resolve().parents[2] / "roles/redis_node/templates/redis.conf.j2"
-#: Templated lines, and those that name the container's addresses and files; the test cluster has its own.
+#: Matches the lines of redis.conf.j2 to skip: comments, templated lines, and the container's addresses and paths. The
+#: test cluster sets its own.
 NOT_PORTABLE = re.compile(r"#|.*\{\{|.* /|(port|tls-port|bind) ")
-#: For steps that grow with the data.
+#: The timeout for steps whose duration grows with the data set.
 PATIENCE_SEC = 3600.0
 MODES = ("cp", "ap")
 SCRIPT = Path(__file__).with_name("envelope_keys.lua").read_text()
@@ -47,7 +48,7 @@ def client_of(node: Node) -> redis.Redis:
 
 
 def start(node: Node) -> None:
-    """Returns when the node has loaded its data."""
+    """Start the node, and wait until it has loaded its data."""
     node.start(wait=False)
     client = client_of(node)
 
@@ -75,7 +76,7 @@ def peak_mib(pid: int) -> float:
 
 
 def cpu_seconds(nodes: list[Node]) -> float:
-    """Used so far by the running ``nodes``, by all child processes that have ended, and by the children of both."""
+    """Return the CPU seconds used so far by the running ``nodes``, our finished child processes, and their children."""
     running = [node.process.pid for node in nodes if node.process is not None and node.process.poll() is None]
     ticks = sum(int(n) for pid in running for n in Path(f"/proc/{pid}/stat").read_text().split(")")[-1].split()[11:15])
     times = os.times()
@@ -83,7 +84,10 @@ def cpu_seconds(nodes: list[Node]) -> float:
 
 
 class DataSet:
-    """``keys`` keys of 25 bytes, half CP and half AP, in the service's format. Values are incompressible text."""
+    """The benchmark's data set, half CP and half AP, in the service's storage format.
+
+    It has ``keys`` keys of 25 bytes each. Values are incompressible text.
+    """
 
     def __init__(self, keys: int, value_bytes: int) -> None:
         self.keys, self.value_bytes = keys, value_bytes
@@ -106,7 +110,8 @@ class DataSet:
 
     def bytes_per_key(self, client: redis.Redis, mode: str) -> float:
         """Loads the keys of one mode into a node, and returns the memory that each took."""
-        self.run(client, "check", range(1))  # the first script and the first call of each command allocate memory
+        # Warm up before measuring: Redis allocates memory for the first script and on each command's first call.
+        self.run(client, "check", range(1))
         before = client.info("memory")["used_memory"]
         self.run(client, "load", self.numbers, (mode,))
         return float(client.info("memory")["used_memory"] - before) / len(self.numbers)

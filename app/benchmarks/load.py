@@ -28,9 +28,11 @@ class BenchmarkError(Exception):
 
 @dataclass(frozen=True)
 class Operation:
-    """``requests`` are sent in turn to ``port`` on 127.0.0.1. Each must get a 200 that contains ``expected``.
+    """One kind of request to benchmark, such as a CP write.
 
-    ``successor`` makes a request's replacement from its number and its response, as a conditional write needs.
+    ``requests`` are sent in turn to ``port`` on 127.0.0.1. Each must get a 200 that contains ``expected``.
+    ``successor(index, response)`` builds the next request for that index: a conditional write needs the version from
+    the previous response.
     """
 
     port: int
@@ -41,7 +43,10 @@ class Operation:
 
 @dataclass(frozen=True)
 class Result:
-    """``latencies``: seconds, one for each request that was sent. ``seconds``: until the last response."""
+    """The timings of one load run.
+
+    ``latencies`` has one entry per request, in seconds. ``seconds`` is the time from the start to the last response.
+    """
 
     latencies: Sequence[float]
     seconds: float
@@ -62,7 +67,10 @@ def request(method: str, path: str, headers: Mapping[str, str], body: str = "") 
 
 
 class Client:
-    """CONNECTIONS connections for one operation, opened here so that no measurement includes a handshake."""
+    """Sends one operation's requests over CONNECTIONS connections.
+
+    They are opened in advance, so that no measurement includes a TLS handshake.
+    """
 
     def __init__(self, operation: Operation, ca_file: Path) -> None:
         self._operation = operation
@@ -118,7 +126,8 @@ class Client:
                     latencies.append(time.perf_counter() - since.pop(fd))
                     if self._operation.successor:
                         self._operation.requests[numbers[fd]] = self._operation.successor(numbers[fd], received[fd])
-                    self._due.append(numbers[fd])  # only now, so that no key has two requests in flight
+                    # Requeue only after the response, so that no key has two requests in flight.
+                    self._due.append(numbers[fd])
                     received[fd] = b""
                     idle.append(fd)
 

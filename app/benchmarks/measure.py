@@ -14,7 +14,7 @@ from processes import machine_cpu_seconds
 from targets import TOKEN, System
 
 LOW_RATE = 200
-#: Between distant zones: the clients on one key, and the requests a second on different keys.
+#: For --rtt runs: how many clients contend for one key, and the requests per second of the uncontended load.
 CONTENDERS, DISTANT_RATE = 32, 100
 #: A pause after each load, so that the replication and log writes it caused are not charged to the next one.
 SETTLE_SEC = 0.3
@@ -22,7 +22,10 @@ SETTLE_SEC = 0.3
 
 @dataclass(frozen=True)
 class Load:
-    """``cpu_ms``: CPU time per request above idle, by component. ``client_cpu_ms``: that of the load generator."""
+    """The timings and CPU cost of one load run.
+
+    ``cpu_ms``: CPU time per request above idle, by component. ``client_cpu_ms``: that of the load generator.
+    """
 
     result: Result
     cpu_ms: dict[str, float]
@@ -31,7 +34,10 @@ class Load:
 
 @dataclass
 class Round:
-    """``idle_cores`` and ``memory_mib`` are by component; the loads are by operation.
+    """The measurements of one system in one round.
+
+    ``idle_cores`` and ``memory_mib`` are keyed by component. ``low``, ``peak`` and ``half`` are keyed by operation, and
+    hold the runs at LOW_RATE, at the peak rate and at half the peak rate.
 
     ``other_cores``: what the rest of the machine used while the system was idle.
     """
@@ -45,7 +51,10 @@ class Round:
 
 
 def measure(system: System, only: Collection[str], seconds: float) -> Round:
-    """Measure the operations of the modes in ``only``. Each load lasts ``seconds``, and idle twice as long."""
+    """Measure the operations of the modes in ``only``.
+
+    Each load run lasts ``seconds``. The idle system is measured for twice as long.
+    """
     measured, sent = Round(), Counter[str]()
 
     def load(name: str, client: Client, rate: float | None) -> Load:
@@ -83,7 +92,11 @@ def measure(system: System, only: Collection[str], seconds: float) -> Round:
 
 @dataclass(frozen=True)
 class DistantRound:
-    """``uncontended``: by write, read and cas. ``one``, ``many``: a counter with one client and with CONTENDERS."""
+    """The measurements of one round with added latency between zones.
+
+    ``uncontended`` is keyed by operation: write, read or cas. ``one`` and ``many`` are the counter runs with one writer
+    and with CONTENDERS writers.
+    """
 
     round_trip_ms: float
     uncontended: dict[str, Result]
@@ -92,7 +105,7 @@ class DistantRound:
 
 
 def measure_distant(system: System, seconds: float) -> DistantRound:
-    """Measure CP mode or etcd across three zones. The counter's loads last three times ``seconds``."""
+    """Measure CP mode or etcd across three zones. Each run on the shared counter lasts 3 * ``seconds``."""
     uncontended, sent, counters = {}, Counter[str](), []
     try:
         operations = {name.split()[1]: one for name, one in system.start().items() if not name.startswith("ap ")}
@@ -102,7 +115,7 @@ def measure_distant(system: System, seconds: float) -> DistantRound:
             few = replace(operation, requests=operation.requests[: 2 * CONNECTIONS])
             with _client(system, name, few) as client:
                 client.run(count=len(few.requests))
-                # At a fixed rate: clients that wait for their responses would fall into step with the batches.
+                # Use a fixed rate: clients that wait for each response would synchronize with the server's batches.
                 uncontended[name] = client.run(seconds=seconds, rate=DISTANT_RATE)
             sent[name] = len(few.requests) + len(uncontended[name].latencies)
         for count in (1, CONTENDERS):

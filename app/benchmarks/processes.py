@@ -20,7 +20,10 @@ _LIBC = ctypes.CDLL(None)
 
 
 class Processes:
-    """Each process belongs to a component, such as "haproxy". Its output is piped to ``directory``/NAME.log."""
+    """The server processes of one system.
+
+    Each process belongs to a component, such as "haproxy". Its output is piped to ``directory``/NAME.log.
+    """
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
@@ -33,7 +36,8 @@ class Processes:
     def start(
         self, component: str, name: str, command: Sequence[str | Path], env: Mapping[str, str] | None = None
     ) -> None:
-        # In sessions of their own, so that Ctrl-C reaches only the benchmark, which stops them in order.
+        # Start each process in its own session, so that Ctrl-C reaches only the benchmark, which then stops them in
+        # order.
         with self.log(name).open("wb") as log:
             logger = subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, stdout=log, start_new_session=True)
         self._loggers.append(logger)
@@ -43,7 +47,10 @@ class Processes:
         self._servers[name] = component, server
 
     def wait_for(self, name: str, check: Callable[[], T]) -> T:
-        """The first true result of ``check``. Fails with the log of process ``name`` if that ends or takes too long."""
+        """Poll ``check`` and return its first truthy result.
+
+        Raises BenchmarkError, with the log of process ``name``, if that process exits or START_SEC passes.
+        """
         deadline = time.monotonic() + START_SEC
         while not (result := check()):
             if self._servers[name][1].poll() is not None or time.monotonic() > deadline:
@@ -64,7 +71,8 @@ class Processes:
         for component in reversed(dict.fromkeys(component for component, _ in self._servers.values())):
             servers = [server for owner, server in self._servers.values() if owner == component]
             for server in servers:
-                # etcd's leader would wait for seconds to hand over to a member that is also stopping.
+                # Kill etcd: on SIGTERM, its leader would wait for seconds to hand over to a member that is also
+                # stopping.
                 server.kill() if component == "etcd" else server.terminate()
             _wait(servers)
         _wait(self._loggers)
@@ -100,7 +108,7 @@ def _with_descendants(pid: int) -> Iterator[int]:
 
 
 def _cpu_seconds(pid: int) -> float:
-    """From the process's CPU clock: /proc/PID/stat counts in steps of 10 ms, too coarse for an idle process."""
+    """Read the process's CPU clock. /proc/PID/stat counts in steps of 10 ms, too coarse for an idle process."""
     clock = ctypes.c_int()
     if _LIBC.clock_getcpuclockid(pid, ctypes.byref(clock)):
         raise BenchmarkError(f"process {pid} has exited")

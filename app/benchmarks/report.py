@@ -49,7 +49,7 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
 
 
 def report_distant(systems: Mapping[tuple[str, float], Sequence[DistantRound]]) -> None:
-    """``systems``: by name and requested round trip."""
+    """Print the tables of an --rtt run. ``systems`` is keyed by (system name, requested round trip in ms)."""
     latency, counter = [], []
     for (system, requested), rounds in systems.items():
         label, round_trip = f"{system}, {requested:g} ms", median(one.round_trip_ms for one in rounds)

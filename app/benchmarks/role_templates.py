@@ -10,12 +10,12 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import filter_loader, init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
-sys.dont_write_bytecode = True  # a role's filters may be in another checkout
+sys.dont_write_bytecode = True  # leave no __pycache__ beside a role's filters, which may be in another checkout
 init_plugin_loader()
 
 
 def render(role: Path, template: str, **given: Any) -> str:
-    """``given``: the variables that an inventory or an earlier task would set."""
+    """Render one of the role's templates. ``given``: the variables that an inventory or an earlier task would set."""
     loader = DataLoader()
     filter_loader.add_directory(str(role / "filter_plugins"))
     variables = {"ansible_managed": "Rendered for the benchmark"}

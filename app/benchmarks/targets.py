@@ -61,10 +61,13 @@ class System(ABC):
         """Start everything and wait until it is ready. Returns the operations by name, each write before its read."""
 
     def verify(self, sent: Mapping[str, int]) -> None:  # noqa: B027  optional
-        """Check the stopped system against the number of requests of each operation."""
+        """Check the stopped system's records against ``sent``, the number of requests per operation."""
 
     def _delayed_ports(self, ports: list[int]) -> dict[int, int]:
-        """Where other zones reach each of ``ports``. Replaces ``round_trip_ms`` with the measured one."""
+        """Map each port to a proxy port that adds the latency between zones, or to itself if there is none.
+
+        Sets ``round_trip_ms`` to the measured value.
+        """
         if not self.round_trip_ms:
             return {port: port for port in ports}
         command = [sys.executable, Path(__file__).with_name("distance.py"), self.round_trip_ms, *ports]
@@ -75,7 +78,7 @@ class System(ABC):
         return dict(zip(ports, ready["ports"], strict=True))
 
     def _replicas(self) -> int:
-        """App instances of each mode."""
+        """Return the number of app instances to run per mode."""
         per_zone = yaml.safe_load((self.source / "roles/app/defaults/main.yml").read_text())["app_replicas"]
         return int(per_zone) * (3 if self.round_trip_ms else 1)
 
@@ -84,7 +87,10 @@ class System(ABC):
         return render(self.source / "roles/edge", "haproxy.cfg.j2", **given)
 
     def _start_edge(self, config: str, addresses: Mapping[str, str]) -> dict[str, int]:
-        """Returns the port of each mode. Servers are given by address, so HAProxy never queries its resolver."""
+        """Start HAProxy and return the port of each mode.
+
+        Servers are given by IP address, so HAProxy never queries its resolver.
+        """
         resolver = {"127.0.0.11:53": f"127.0.0.1:{free_port()}"}
         config, ports = on_loopback(config, self.directory, {**addresses, **resolver}, free_port)
         path = self.directory / "haproxy.cfg"
@@ -181,7 +187,10 @@ class Holdfast(System):
         return addresses
 
     def _in_zones(self, services: Mapping[str, Any], nodes: Mapping[str, int]) -> dict[str, Any]:
-        """Each CP instance is near one node. AP requests cross no zones, so those instances are left out."""
+        """Spread the CP instances over the zones: each reaches one node directly, and the others with added latency.
+
+        AP instances are left out, because AP requests stay within a zone.
+        """
         distant = self._delayed_ports(list(nodes.values()))
         for name, local in zip([name for name in services if name.startswith("app_cp_")], cycle(nodes)):
             listed = (f"{node}=127.0.0.1:{port if node == local else distant[port]}" for node, port in nodes.items())
@@ -189,7 +198,7 @@ class Holdfast(System):
         return {name: service for name, service in services.items() if not name.startswith("app_ap_")}
 
     def _services(self, nodes: Mapping[str, int]) -> dict[str, Any]:
-        # The limit is counted like any other, and never reached.
+        # Set a rate limit that is never reached, so that the benchmark still includes the cost of counting requests.
         token = {"name": "bench", "role": "write", "rate_limit": "1000000000 per hour;100000000 per minute"}
         tokens = [token | {"sha256": hashlib.sha256(TOKEN.encode()).hexdigest()}]
         secrets = {"secret_key": SECRET_KEY, "redis_password": PASSWORD, "api_tokens": json.dumps(tokens)}
@@ -204,11 +213,12 @@ class Holdfast(System):
             app_zone="a",
             app_replicas=self._replicas(),
             app_nodes=[{"name": name, "address": "127.0.0.1", "port": port} for name, port in nodes.items()],
-            app_local_nodes=list(nodes),  # for a replicator per node; the instances use the first node
+            # List all nodes, so that each gets a replicator; the app instances use the first.
+            app_local_nodes=list(nodes),
             app_secret_key=SECRET_KEY,
             app_redis_password=PASSWORD,
             app_api_tokens=tokens,
-            app_drain_seconds=0,  # only delays the shutdown
+            app_drain_seconds=0,  # draining would only delay the shutdown
             __app_host={"format": 2},  # as in a new deployment
         )
         return dict(yaml.safe_load(compose)["services"])
@@ -282,7 +292,7 @@ class Etcd(System):
         edge closes those to Holdfast, as each would cost a TLS handshake.
         """
         config = re.sub(r"(?m)^ +server \S+ app_\w+:8000 .*\n", "", self._edge_config())
-        # An edge without instances would close every client's connection.
+        # Make the edge count etcd's servers: if it finds no servers, it closes every client's connection.
         config = config.replace("acl serving nbsrv(cp_zone)", "acl serving nbsrv(etcd)")
         config = config.replace("option http-server-close", "option http-keep-alive")
         config = re.sub(r"(?ms)^(frontend cp\n.*?)^( +(?:use|default)_backend )", r"\1    use_backend etcd\n\2", config)
@@ -301,7 +311,7 @@ backend etcd
 
 
 def _field(name: str, response: bytes) -> str:
-    """The first JSON string of that name. The body may be chunked."""
+    """Return the first JSON string field called ``name``. Uses a regex, because the body may be chunked."""
     if found := re.search(rf'"{name}": ?"([^"]+)"'.encode(), response):
         return found[1].decode()
     raise BenchmarkError(f"a response has no {name}: {response.decode(errors='replace')}")

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Turns .env into the secret files the containers read (.secrets/, next to compose.yaml). Run it again after a change.
-# Files, because secrets in a container's environment show in `docker inspect`, and because Compose cannot put secrets
+# Files are used because secrets in a container's environment show in `docker inspect`, and Compose cannot put secrets
 # from its own environment into containers with a read-only root file system. The directory is closed to other users;
-# the files are readable in it because Compose mounts them as they are for the containers' users 10001 and 10002.
+# the files in it are world-readable because Compose mounts them unchanged, and the containers run as users 10001 and 10002.
 set -eu
 umask 022
 cd "$(dirname "$0")/.."
@@ -12,14 +12,14 @@ if [ "$(LC_ALL=C tr -d '\000' < .env | wc -c)" -ne "$(wc -c < .env)" ]; then
   echo "make-secrets: .env is saved as UTF-16 (\"Unicode\"): save it as UTF-8" >&2; exit 2
 fi
 
-# The lines of .env as Compose reads them, whatever editor wrote them: without byte-order mark, Windows line ends, `export`,
-# spaces around names and values, comments behind them, quotes.
+# Normalize .env as Compose does, whichever editor wrote it: strip the byte-order mark, Windows line endings, `export`,
+# spaces around names and values, trailing comments and quotes.
 mark=$(printf '\357\273\277')
 lines=$(LC_ALL=C tr -d '\r' < .env | LC_ALL=C sed -e "1s/^$mark//" -e 's/^[[:blank:]]*//' -e 's/^export[[:blank:]]*//' -e 's/[[:blank:]]*=[[:blank:]]*/=/' \
   -e 't quoted' -e ': quoted' -e 's/=\(["'\'']\)\(.*\)\1[[:blank:]]*\(#.*\)\{0,1\}$/=\2/' -e t \
   -e 's/[[:blank:]]\{1,\}#.*$//' -e 's/[[:blank:]]*$//')
 
-# The value of one line NAME=value of .env; refuses placeholders and short values.
+# Print the value of the variable named $1 in .env. Rejects placeholders and short values.
 value() {
   found=$(printf '%s\n' "$lines" | sed -n "s/^$1=//p" | tail -n 1)
   case $found in
@@ -42,7 +42,7 @@ read_token=$(value READ_TOKEN)
 write_token=$(value WRITE_TOKEN)
 admin_token=$(value ADMIN_TOKEN)
 
-# The nodes read these as user 10002, whatever umask the checkout was made with. They hold no secret.
+# The nodes run as user 10002 and must be able to read compose/redis, whatever the checkout's umask. It holds no secrets.
 chmod a+rx compose/redis
 chmod a+r compose/redis/*
 

@@ -29,7 +29,7 @@ def parse_address(name: str, text: str) -> Address:
 
 
 def parse_nodes(text: str, setting: str = "NODES") -> dict[str, Address]:
-    """``db_g1=host:port,db_g2=...`` into name -> address, in the given order."""
+    """Parse ``db_g1=host:port,db_g2=...`` into a map of name to address, in the given order."""
     nodes: dict[str, Address] = {}
     for item in filter(None, (part.strip() for part in text.split(","))):
         name, equals, address = item.partition("=")
@@ -52,7 +52,7 @@ def parse_nodes(text: str, setting: str = "NODES") -> dict[str, Address]:
 
 
 def parse_peers(text: str, nodes: Mapping[str, Address]) -> dict[str, Address]:
-    """PEER_NODES: the other region's nodes, which bear the same names; none if it is empty."""
+    """Parse PEER_NODES, the other region's nodes. It must be empty or have the same names as NODES."""
     peers = parse_nodes(text, "PEER_NODES") if text else {}
     if peers and set(peers) != set(nodes):
         raise SettingsError(
@@ -68,7 +68,7 @@ def parse_peers(text: str, nodes: Mapping[str, Address]) -> dict[str, Address]:
 
 
 def parse_changing(text: str, nodes: Mapping[str, Address]) -> frozenset[str]:
-    """CHANGING_NODES: names with commas between them; none if it is empty."""
+    """Parse CHANGING_NODES, the comma-separated names of nodes that are joining or leaving. It may be empty."""
     names = frozenset(filter(None, (part.strip() for part in text.split(","))))
     if not names < set(nodes):
         raise SettingsError(

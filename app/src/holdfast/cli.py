@@ -151,8 +151,11 @@ def _member_settings() -> settings.NodeSettings:
 
 
 def _bootstrap(arguments: argparse.Namespace) -> int:
-    """Exit codes: 3 a node is unreachable, 4 data without a guard, 5 NODES and the servers do not fit together,
-    6 the other region serves or did."""
+    """Run `holdfast bootstrap`.
+
+    Exit codes: 3 a node is unreachable, 4 a node has data but no guard, 5 NODES does not match the servers, 6 the other
+    region is or was active.
+    """
     loaded = _member_settings()
     from .repair.bootstrap import Bootstrap
 
@@ -164,7 +167,7 @@ def _bootstrap(arguments: argparse.Namespace) -> int:
 
 
 def _repair(arguments: argparse.Namespace) -> int:
-    """Exit codes: 2 usage, others in Code of repair/plan.py."""
+    """Run `holdfast repair`. Exit code 2 is a usage error; for the others, see ``Code`` in repair/plan.py."""
     loaded = _member_settings()
     unknown = [n for n in arguments.nodes if n not in loaded.nodes]
     if unknown or bool(arguments.nodes) == arguments.all or (arguments.suspect and arguments.all):
@@ -184,7 +187,7 @@ def _repair(arguments: argparse.Namespace) -> int:
 
 
 def _members(arguments: argparse.Namespace) -> int:
-    """Exit codes: as those of `repair`."""
+    """Run `holdfast members`, which has the same exit codes as `holdfast repair`."""
     from .repair.membership_command import MembersCommand
 
     command = MembersCommand(settings.load_nodes(os.environ), arguments.nodes, arguments.without)
@@ -192,7 +195,7 @@ def _members(arguments: argparse.Namespace) -> int:
 
 
 def _parked(arguments: argparse.Namespace) -> int:
-    """Exit codes: Code in repair/parked.py."""
+    """For the exit codes, see ``Code`` in repair/parked.py."""
     loaded = _member_settings()
     if arguments.action == "restamp" and arguments.node not in loaded.nodes:
         raise SettingsError(f"parked: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
@@ -206,7 +209,7 @@ def _parked(arguments: argparse.Namespace) -> int:
 
 
 def _region(arguments: argparse.Namespace) -> int:
-    """Exit codes: Exit in region/command.py, region/compare_command.py and region/replay.py."""
+    """For the exit codes, see ``Exit`` in region/command.py, region/compare_command.py and region/replay.py."""
     if arguments.action == "replay":  # runs on the control machine, without service settings
         from .region.replay import execute
 
@@ -226,14 +229,14 @@ def _region(arguments: argparse.Namespace) -> int:
 
 
 def _compare(arguments: argparse.Namespace) -> int:
-    """Exit codes: Exit of compare/command.py."""
+    """For the exit codes, see ``Exit`` in compare/command.py."""
     from .compare.command import execute
 
     return execute(arguments)
 
 
 def _find_key(arguments: argparse.Namespace) -> int:
-    """Exit codes: 3 not found and a node could not be read, 4 not found."""
+    """Exit codes if a key is not found: 3 if a node could not be read, otherwise 4."""
     from .find_key import execute
 
     return execute(arguments.pseudonyms, arguments.stdin)
@@ -266,14 +269,14 @@ def _probe(arguments: argparse.Namespace) -> int:
 
 
 def _evidence(arguments: argparse.Namespace) -> int:
-    """Exit codes of `report`: 3 failed, 4 not measured."""
+    """`evidence report` exits with 3 if the run failed, and with 4 if it could not be measured."""
     from .evidence.command import execute
 
     return execute(arguments)
 
 
 def _backup(arguments: argparse.Namespace) -> int:
-    """Exit codes: Code in backup/errors.py."""
+    """For the exit codes, see ``Code`` in backup/errors.py."""
     if arguments.action == "beside":
         from .backup.compare_keys import execute as compare_keys
 
@@ -284,14 +287,14 @@ def _backup(arguments: argparse.Namespace) -> int:
 
 
 def _health(arguments: argparse.Namespace) -> int:
-    """Exit codes: health/report.py."""
+    """For the exit codes, see health/report.py."""
     from .health.command import execute
 
     return execute(arguments)
 
 
 def _slow(arguments: argparse.Namespace) -> int:
-    """Exit codes: slow/command.py."""
+    """For the exit codes, see slow/command.py."""
     from .slow.command import execute
 
     return execute(arguments)

@@ -28,7 +28,10 @@ class ServiceError(Exception):
             self.retry_after = retry_after
 
     def because(self, reason: str) -> ServiceError:
-        """This error with the field ``reason``, which narrows a code down without changing what it means."""
+        """Add a ``reason`` field and return this error.
+
+        A reason refines the error code without changing its meaning.
+        """
         self.details = {**self.details, "reason": reason}
         return self
 
@@ -47,7 +50,7 @@ class NoQuorum(ServiceError):
 
 
 class OutcomeUnknown(ServiceError):
-    """A store was sent and not confirmed: the value may yet appear. A retry can apply it twice."""
+    """A write was sent to the nodes but not confirmed, so it may still take effect. A retry can apply it twice."""
 
     code, status = "outcome_unknown", 504
 
@@ -58,7 +61,8 @@ class Fenced(ServiceError):
     code, status, retry_after = "fenced", 503, 5
 
 
-#: Messages for the reasons from ``GuardBook.withheld``, and for an expired lease.
+#: The error message for each reason why an instance must not serve. "no_lease" is an expired lease; the other reasons
+#: come from ``GuardBook.withheld``.
 WITHHELD = {
     "fenced": "this region is fenced: a higher region epoch exists",
     "two_regions": "split brain: both regions served at the same epoch; an operator must choose the active one",
@@ -70,8 +74,10 @@ WITHHELD = {
 
 
 class Unavailable(ServiceError):
-    """AP: no member node can be reached from this instance. Both: its audit log is blocked, or it has no memory
-    for a large body. Nothing was stored."""
+    """This instance cannot serve the request, and nothing was stored.
+
+    Its audit log is blocked, it has no memory for a large body, or (AP only) it cannot reach any member node.
+    """
 
     code, status, retry_after = "unavailable", 503, 1
 
@@ -111,13 +117,13 @@ class PreconditionFailed(ServiceError):
 
 
 class Conflict(ServiceError):
-    """The request does not come from the holder of the state's lock. Nothing was stored."""
+    """The request does not come from the holder of the Terraform state's lock. Nothing was stored."""
 
     code, status = "conflict", 409
 
 
 class Locked(ServiceError):
-    """Another run holds the state's lock."""
+    """Another Terraform or OpenTofu run holds the state's lock."""
 
     code, status = "locked", 423
 

@@ -1,8 +1,8 @@
-"""Makes foreign text, such as clients' keys, safe to print. Pure."""
+"""Makes untrusted text, such as clients' keys, safe to print. Pure."""
 
 
 def printable(text: str) -> str:
-    """For a terminal: invisible characters become Python escapes, and a backslash is doubled.
+    """Escape text for a terminal: invisible characters become Python escapes, and a backslash is doubled.
 
     Two different texts never look the same because of an escape, and Ansible decodes the result in ``-e 'key="..."'``.
     """

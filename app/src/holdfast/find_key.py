@@ -59,7 +59,10 @@ def execute(pseudonyms: list[str], from_stdin: bool) -> int:
 
 
 def print_pseudonyms(keys: list[str]) -> None:
-    """One per line, as patterns for `grep -Ff -`. A key has two during a secret rotation. Raises SettingsError."""
+    """Print the keys' pseudonyms, one per line, as patterns for `grep -Ff -`.
+
+    During a secret rotation, each key has two pseudonyms. Raises SettingsError.
+    """
     loaded = settings.load(os.environ)
     keys = keys or re.findall(r"[^\r\n]+", sys.stdin.buffer.read().decode("utf-8-sig", "surrogateescape"))
     if not keys or not all(keys):

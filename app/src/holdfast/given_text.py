@@ -16,5 +16,5 @@ def decode(raw: bytes) -> str:
 
 
 def read(path: Path) -> str:
-    """Raises OSError and UnicodeDecodeError."""
+    """Read a file and ``decode`` it. Raises OSError and UnicodeDecodeError."""
     return decode(path.read_bytes())

@@ -31,7 +31,7 @@ def percent_decode(segment: str, error: type[ServiceError], what: str) -> str:
         return segment
     if _BAD_ESCAPE.search(segment):
         raise error(f"the {what} contains an invalid percent-escape")
-    # A WSGI server hands the raw target over as latin-1 text; unescaped non-ASCII bytes survive that trip.
+    # WSGI decodes the raw target as latin-1, so encoding it again recovers any unescaped non-ASCII bytes.
     try:
         raw = segment.encode("latin-1")
     except UnicodeEncodeError:
@@ -44,12 +44,15 @@ def percent_decode(segment: str, error: type[ServiceError], what: str) -> str:
 
 
 def decode_key(segment: str) -> str:
-    """Raises BadKey."""
+    """Percent-decode a key and validate it. Raises BadKey."""
     return check_key(percent_decode(segment, BadKey, "key"))
 
 
 def check_key(key: str, error: type[ServiceError] = BadKey, what: str = "a key") -> str:
-    """A valid key: 1 to 512 bytes of UTF-8 without control characters (Unicode's C0, DEL and C1). Raises ``error``."""
+    """Return ``key`` if it is valid, or raise ``error``.
+
+    A valid key is 1 to 512 bytes of UTF-8 without control characters (Unicode's C0, DEL and C1).
+    """
     size = len(key.encode("utf-8"))
     if not 1 <= size <= MAX_KEY_BYTES:
         raise error(f"{what} must be 1 to {MAX_KEY_BYTES} bytes long, got {size}")

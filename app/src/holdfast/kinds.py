@@ -17,14 +17,15 @@ from typing import NamedTuple
 
 from .versions import TOMBSTONE, VALUE
 
-#: Ends a lineage entry that is not a version but a bound: whatever came before was collected, or never existed.
+#: The suffix of a lineage entry that is a lower bound, not a version: any earlier versions were garbage-collected or
+#: never existed.
 BOUND = "+"
 _KIND = re.compile(rf"([{VALUE}{TOMBSTONE}])(?: e=([0-9]+))?(?: l=([0-9a-f.,{BOUND}]+))?")
 _VALUE, _TOMBSTONE = (VALUE, VALUE.encode()), (TOMBSTONE, TOMBSTONE.encode())
 
 
 class Kind(NamedTuple):
-    """``str`` gives the stored form. ``expires_ms`` is None for no expiry."""
+    """A parsed ``k`` field. ``str`` gives the stored form. ``expires_ms`` is None for no expiry."""
 
     letter: str
     expires_ms: int | None = None
@@ -38,7 +39,10 @@ class Kind(NamedTuple):
         return self.expires_ms is not None and self.expires_ms <= now_ms
 
     def version(self, tag: str) -> str:
-        """The version that clients see of a register stored under ``tag``. A ballot changes the tag, but not this."""
+        """Return the client-visible version of a CP register that is stored under ``tag``.
+
+        A ballot (cp/ballot.py) can store the same value under a new tag; its version stays the same.
+        """
         return self.lineage[0] if self.lineage and not self.lineage[0].endswith(BOUND) else tag
 
 
@@ -46,7 +50,7 @@ _PLAIN = {form: Kind(forms[0]) for forms in (_VALUE, _TOMBSTONE) for form in for
 
 
 def parse(stored: str | bytes) -> Kind:
-    """Raises ValueError unless ``stored`` is a kind."""
+    """Parse a ``k`` field. Raises ValueError if it is malformed."""
     if plain := _PLAIN.get(stored):
         return plain
     match = _KIND.fullmatch(stored if isinstance(stored, str) else stored.decode())
@@ -56,7 +60,7 @@ def parse(stored: str | bytes) -> Kind:
 
 
 def is_value(stored: str | bytes) -> bool:
-    """True for an expired value too. False for an empty field."""
+    """Whether the field marks a value, even an expired one. False for an empty field."""
     return stored[:1] in _VALUE
 
 
@@ -65,7 +69,7 @@ def is_tombstone(stored: str | bytes) -> bool:
 
 
 def parse_leniently(stored: str | bytes) -> Kind:
-    """For the tools that inspect data: an empty or damaged field gives a kind without a letter."""
+    """Like ``parse``, but return ``Kind("")`` for an empty or damaged field. For tools that inspect data."""
     try:
         return parse(stored)
     except ValueError:
@@ -73,5 +77,5 @@ def parse_leniently(stored: str | bytes) -> Kind:
 
 
 def is_gone(stored: str | bytes, now_ms: int) -> bool:
-    """A tombstone, or a value that has expired by then."""
+    """Whether the field marks a tombstone, or a value that has expired by ``now_ms``."""
     return is_tombstone(stored) or parse_leniently(stored).expired(now_ms)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-#: A page ends at PAGE_KEYS keys, or with the value that takes it to PAGE_BYTES.
+#: A page ends after PAGE_KEYS keys, or as soon as its values total at least PAGE_BYTES.
 PAGE_KEYS, PAGE_BYTES = 200, 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
 class Item:
-    """``expires_ms`` is None for no expiry; ``value`` is None unless values were requested."""
+    """One listed key. ``expires_ms`` is None for no expiry; ``value`` is None unless values were requested."""
 
     key: str
     version: str
@@ -20,13 +20,19 @@ class Item:
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """``next``: the last key examined, or None at the end. A page without items is not the end."""
+    """One page of a listing.
+
+    ``next`` is the last key examined, or None on the last page. An empty page is not necessarily the last.
+    """
 
     items: list[Item]
     next: str | None
 
 
 def bounds(prefix: str, after: str) -> tuple[bytes, bytes]:
-    """The range of ZRANGE BYLEX for the keys with ``prefix`` that follow ``after``. UTF-8 never contains 0xff."""
+    """Return the ZRANGE BYLEX bounds for the keys that start with ``prefix`` and sort after ``after``.
+
+    The upper bound ends in 0xff, a byte that UTF-8 never contains.
+    """
     start = f"({after}" if after >= prefix else f"[{prefix}"
     return start.encode(), b"(" + prefix.encode() + b"\xff"

@@ -6,9 +6,10 @@ import re
 from contextlib import suppress
 from datetime import UTC, datetime
 
-#: Seconds, with or without a fraction; milliseconds; microseconds; nanoseconds. Ten digits of seconds begin in 2001.
+#: A Unix time in seconds (with an optional fraction), milliseconds, microseconds or nanoseconds. The seconds must have
+#: ten digits, as they have since 2001.
 _EPOCH = re.compile(r"@?(\d{10})(?:\.\d+|(?:\d{3}){0,3})")
-#: 20260501T101459Z-deploy is the name of a run, and stands for its start.
+#: A run name, such as 20260501T101459Z-deploy, is accepted as the time when the run started.
 _RUN = re.compile(r"(\d{8}T\d{6}Z)-\w+")
 _WEEKDAY = re.compile(r"^(?:MON|TUE|WED|THU|FRI|SAT|SUN),? ")
 _FRACTION = re.compile(r"(\d\d:\d\d:\d\d|T\d{6})[.,]\d+")
@@ -28,7 +29,10 @@ FIX = "give a date, time and time zone, such as 2026-05-01T10:14:59Z or 2026-05-
 
 
 def parse(text: str) -> int:
-    """Whole seconds; a fraction is cut off. Raises ValueError, also for a time whose offset from UTC is in doubt."""
+    """Parse a timestamp into Unix seconds, dropping any fraction.
+
+    Raises ValueError if it is invalid, or if its time zone is missing or ambiguous.
+    """
     words = " ".join(text.upper().split())
     if epoch := _EPOCH.fullmatch(words):
         return int(epoch[1])
@@ -45,8 +49,8 @@ def parse(text: str) -> int:
 
 
 def _local(words: str) -> str:
-    """Date and time without a zone, in ISO 8601; '' if ``words`` are not that."""
-    # strptime alone would read 20260501T1014 as 10:01:04.
+    """Convert a date and time without a time zone to ISO 8601. Return '' if ``words`` has no known layout."""
+    # Check the number of digits first: strptime would read 20260501T1014 as 10:01:04.
     for layout in ("%Y%m%dT%H%M%S",) if re.fullmatch(r"\d{8}T\d{6}", words) else _LAYOUTS:
         with suppress(ValueError):
             return datetime.strptime(words, layout).isoformat()

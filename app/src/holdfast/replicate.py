@@ -65,7 +65,8 @@ class Replicator:
         horizon = watch.horizon
         cp = TombstoneCollector(settings, nodes, metrics, horizon, self._held, self._stop)
         ap = ApTombstoneCollector(settings, nodes, metrics, horizon, cp.collected, self._owner, self._held, self._stop)
-        collectors = [] if settings.changing else [watch.thread, cp.thread, ap.thread]  # see repair/membership.py
+        # Collect no tombstones while nodes are joining or leaving; repair/membership.py explains why.
+        collectors = [] if settings.changing else [watch.thread, cp.thread, ap.thread]
         self._threads = collectors + [
             threading.Thread(target=self._pull, args=(p,), name=f"pull-{p.origin}", daemon=True) for p in self._pullers
         ]
@@ -118,7 +119,10 @@ class Replicator:
                     outbox.wait(*puller.idle)
 
     def _housekeeping(self) -> None:
-        """Every second: renew the lease, apply due parked entries, trim the outbox and build the key index."""
+        """Renew the lease, apply future-dated entries that are now due, trim the outbox and build the key index.
+
+        Runs every second.
+        """
         if self._stop.is_set():
             return
         self._take_lease(LEASE_MS, partial(self._renewed, time.monotonic()))
@@ -152,7 +156,7 @@ class Replicator:
         return guard
 
     def _send(self, script: scripts.Script, keys: list[str], args: list[Any], done: OnReply) -> None:
-        """Run a guarded script on the zone's own node. Never blocks."""
+        """Run a script on the zone's own node, provided that the node's guard is as expected. Never blocks."""
 
         def answered(result: Result) -> None:
             done(result.value if isinstance(result, Answer) else None)
@@ -169,7 +173,7 @@ class Replicator:
         self._send(scripts.LEASE, [scripts.LEASE_KEY], [self._owner, length_ms], done)
 
     def _unpark(self, cursor: bytes) -> None:
-        """Process one page of parked entries. Its reply triggers the next."""
+        """Apply the due entries in one page of parked (future-dated) entries. The reply starts the next page."""
 
         def next_page(reply: list[Any] | None) -> None:
             if reply is None or reply[0] == b"0":
@@ -182,7 +186,7 @@ class Replicator:
         self._send(scripts.AP_UNPARK, [scripts.AP_STATE, scripts.PARKED], args, next_page)
 
     def _index(self) -> None:
-        """Index one page of keys, unless the index is complete. Its reply triggers the next."""
+        """Index one page of keys, unless the index is complete. The node's reply starts the next page."""
 
         def next_page(reply: list[Any] | None) -> None:
             if reply == [b"more"] and not self._stop.is_set():
@@ -248,7 +252,7 @@ def serve_metrics(settings: Settings | AgentSettings, metrics: Metrics) -> None:
     listen = settings.listen
     _Server.address_family = socket.AF_INET6 if ":" in listen.host else socket.AF_INET
     server = _Server((listen.host, listen.port), handler(metrics, settings))
-    # No poll interval: the thread ends with the process.
+    # Pass poll_interval=None: the server need not poll for shutdown, because its thread ends with the process.
     threading.Thread(target=server.serve_forever, args=(None,), name="http", daemon=True).start()
 
 

@@ -29,11 +29,13 @@ EXPIRY_GRACE_SEC = 1800
 DEFAULT_LISTEN = "0.0.0.0:8000"
 #: The Redis client name of every process that has a witness, and therefore serves only under a lease.
 LEASED = "holdfast-leased"
-#: With a witness, a lease must outlast one poll of the standby that times out and one of the witness.
+#: The largest NETWORK_TIMEOUT_SEC allowed with a witness. A lease must outlast a timed-out poll of the standby plus a
+#: poll of the witness.
 MAX_LEASED_TIMEOUT_SEC = 2
-#: What a takeover can lose beyond the detection time: one lease, and the intervals of heartbeats and polls.
+#: Seconds of writes that an automatic failover can lose on top of the detection time: one lease, plus the heartbeat and
+#: poll intervals.
 TAKEOVER_LOSS_SEC = 9
-#: The newest data format that this release understands. It preserves that data whatever DATA_FORMAT says.
+#: The newest data format that this release understands. Data in this format is preserved even if DATA_FORMAT is lower.
 MAX_DATA_FORMAT = 2
 
 
@@ -51,7 +53,7 @@ class Token:
 
 @dataclass(frozen=True, slots=True)
 class RedisAccess:
-    """How every node is reached. ``tls`` off is for a single machine's private network only."""
+    """Credentials and TLS settings for all nodes. Turn ``tls`` off only on a single machine's private network."""
 
     username: str
     password: str
@@ -71,12 +73,13 @@ class NodeSettings:
     peers: Mapping[str, Address] = field(default_factory=dict)
     peer_region: str = ""
     witness: Address | None = None
-    #: Nodes that are joining or leaving: the nodes' own records say whether they count.
+    #: Nodes that are joining or leaving. The membership recorded on the nodes decides whether they count towards a
+    #: quorum.
     changing: frozenset[str] = frozenset()
     network_timeout_sec: float
     max_clock_drift_ms: int
     tombstone_grace_sec: float = TOMBSTONE_GRACE_SEC
-    #: Never above the tombstone grace.
+    #: The grace period before expired values are garbage-collected. At most ``tombstone_grace_sec``.
     expiry_grace_sec: float = EXPIRY_GRACE_SEC
     #: The newest format that this process may create. 1 keeps a rollback to older releases safe.
     data_format: int = 1
@@ -137,7 +140,7 @@ class Settings(NodeSettings):
 
     @property
     def version(self) -> str:
-        """The package version, plus the deployment's release name for the image and settings."""
+        """The package version, followed by RELEASE, which identifies the deployed image and settings."""
         return "-".join(filter(None, (__version__, self.release)))
 
     @property
@@ -147,7 +150,10 @@ class Settings(NodeSettings):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostSettings(NodeSettings):
-    """For commands that promote this host's nodes. ``host_directory`` is where the host's /etc/holdfast is mounted."""
+    """Settings for commands that promote this host's nodes.
+
+    ``host_directory`` is where the host's /etc/holdfast is mounted.
+    """
 
     local_nodes: tuple[str, ...]
     host_directory: Path
@@ -166,7 +172,7 @@ class AgentSettings(HostSettings):
 
 
 class _Env:
-    """Typed access to the environment; collects nothing, fails at the first problem."""
+    """Typed access to environment variables. Raises SettingsError at the first invalid one."""
 
     def __init__(self, env: Mapping[str, str]) -> None:
         self._env = env
@@ -215,7 +221,7 @@ class _Env:
 
 
 def read_secret(directory: str, name: str, min_length: int, fix: str) -> str:
-    """The text of a secret file, without white space around it. Never shows it in an error."""
+    """Read and validate a secret file, stripping surrounding whitespace. Errors never include the secret."""
     path = Path(directory) / name
     try:
         value = read_given(path)
@@ -277,7 +283,11 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
 
 
 def _prefixes(where: str, given: object) -> tuple[str, ...]:
-    """Also rejects null, which YAML yields for a list whose items were all removed. It must not allow every key."""
+    """Validate a token's ``prefixes``.
+
+    Null is rejected: YAML yields it for a list whose items were all removed, and that must not grant access to every
+    key.
+    """
     hint = 'write a list such as ["billing/"], or omit the field to allow every key'
     if not isinstance(given, list) or not given or not all(isinstance(prefix, str) for prefix in given):
         raise SettingsError(f"{where} has invalid prefixes: {hint}")
@@ -288,7 +298,7 @@ def _prefixes(where: str, given: object) -> tuple[str, ...]:
 
 
 def check_rate_limits(where: str, text: object) -> str:
-    """``unlimited``, or limits such as "1000 per hour;100 per minute"."""
+    """Return ``text`` if it is ``unlimited`` or like "1000 per hour;100 per minute". Otherwise raise SettingsError."""
     one = r"\s*[1-9][0-9]*\s+per\s+(?:[1-9][0-9]*\s+)?(?:second|minute|hour|day)s?\s*"
     if isinstance(text, str) and (text == "unlimited" or re.fullmatch(rf"{one}(?:;{one})*", text)):
         return text
@@ -324,7 +334,7 @@ def load_redis(environ: Mapping[str, str]) -> RedisAccess:
 
 
 def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
-    """Raises SettingsError."""
+    """Load the settings for connecting to the nodes. Raises SettingsError."""
     env = _Env(environ)
     nodes = parse_nodes(env.text("NODES", None, "list every node of the region as name=host:port,..."))
     tombstone_grace = env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000)
@@ -389,7 +399,7 @@ def load(environ: Mapping[str, str]) -> Settings:
 
 
 def load_host(environ: Mapping[str, str]) -> HostSettings:
-    """Raises SettingsError."""
+    """Load the settings for commands that promote this host's nodes. Raises SettingsError."""
     env, base = _Env(environ), load_nodes(environ)
     for name in ("PEER_NODES", "PEER_REGION"):
         env.text(name, None, "this command needs a second region")
@@ -403,7 +413,7 @@ def load_host(environ: Mapping[str, str]) -> HostSettings:
 
 
 def load_agent(environ: Mapping[str, str]) -> AgentSettings:
-    """Raises SettingsError."""
+    """Load the failover agent's settings. Raises SettingsError."""
     env = _Env(environ)
     env.text("WITNESS", None, "the failover agent needs a witness")
     base = load_host(environ)

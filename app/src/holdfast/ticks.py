@@ -10,7 +10,7 @@ import random
 import time
 
 PERIOD_SEC = 1.0
-#: Work that starts this shortly before a tick counts for that tick.
+#: Work that starts within this many seconds before a tick counts as that tick's work.
 SLACK_SEC = 0.01
 #: A random phase, so that instances do not all poll a node at once.
 _PHASE_SEC = random.random()  # noqa: S311
@@ -23,7 +23,10 @@ def after(at: float, period: float = PERIOD_SEC) -> float:
 
 
 def boottime() -> float:
-    """The clock of leases. Unlike ``time.monotonic`` on Linux, it also runs while the machine is suspended."""
+    """Return the time on the clock used for leases.
+
+    Unlike ``time.monotonic`` on Linux, this clock also runs while the machine is suspended.
+    """
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 

@@ -44,7 +44,7 @@ ZERO = "0" * 16
 
 @dataclass(frozen=True, order=True, slots=True)
 class Tag:
-    """One version. Field order is comparison order."""
+    """The version of a CP value. Tags are compared field by field, in this order."""
 
     epoch: int
     counter: int
@@ -84,7 +84,7 @@ def next_tag(largest: str, epoch: int, writer: str, clock_ms: int = 0) -> str:
 
 
 class WriterIds:
-    """Mints writer ids: 16 hex digits of the process (random, given), 12 of its own sequence. Thread-safe."""
+    """Generates unique writer ids: the random ``process_id`` (16 hex digits) and a counter (12). Thread-safe."""
 
     def __init__(self, process_id: str) -> None:
         if not re.fullmatch(r"[0-9a-f]{16}", process_id):
@@ -99,7 +99,10 @@ class WriterIds:
 
 
 def sealed(writer: str) -> str:
-    """The writer id for a ballot that seals a tombstone (cp/collect.py). No process's sequence gets that high."""
+    """Return the writer id for a ballot that seals a tombstone (cp/collect.py).
+
+    Its counter starts with the hex digit "e". No process counts that high, so it cannot collide with an ordinary id.
+    """
     return f"{writer[:16]}e{writer[17:]}"
 
 

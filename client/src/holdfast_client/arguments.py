@@ -1,4 +1,4 @@
-"""Parses the command line, and refuses what is likely to mean something else. No error repeats a word that may be a secret."""
+"""Parses the command line, and rejects arguments that are probably mistakes. Errors never echo an argument that may be a secret."""
 
 import argparse
 import contextlib
@@ -17,14 +17,14 @@ MAX_WORKERS = 256
 
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
-        """Without the user's words, which argparse quotes."""
+        """Report a usage error without the arguments that argparse would quote, because they may contain a secret."""
         message = re.sub(r"invalid choice: .*(?= \(choose from)", "the first word must be a command", message, flags=re.S)
         message = re.sub(r"invalid (float|int) value: .*", "expected a plain number, such as 60", message, flags=re.S)
         super().error(re.sub(r"=.*(?= could match)|(?<=ignored explicit argument).*", "", message, flags=re.S))
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
-    """Raises ValueError, or exits as argparse does."""
+    """Parse and validate the arguments. Raises ValueError, or exits on errors that argparse detects."""
     given, extra = _parser().parse_known_args(words)
     if extra:
         option = re.match(r"--[a-z-]+(?==|$)|-[a-zA-Z]", extra[0])
@@ -46,7 +46,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if given.command == "export":
         _check_export_file(given.file)
     if given.command == "put":
-        if given.value == []:  # older versions of argparse also drop a second --
+        if given.value == []:  # the value was a literal --, which older versions of argparse drop
             given.value = "--"
         if given.value and "--" not in words:
             _check_value(given.value)
@@ -61,13 +61,16 @@ def _check_export_file(name: str) -> None:
 
 
 def _check_value(value: str) -> None:
-    """Other tools read - and @FILE. Doing the same would change what a script stores when a variable holds such text."""
+    """Reject the values - and @FILE, which other tools take to mean "read standard input" or "read this file".
+
+    Supporting them would make a script store the wrong data whenever a variable happens to hold such text.
+    """
     if value in ("-", "@-") or (value.startswith("@") and os.path.isfile(value[1:])):
         raise ValueError(f"{value!r} is ambiguous. To store standard input, leave the value out. To store this text, put -- before it")
 
 
 def _version(text: str) -> str:
-    """Also takes an ETag, as copied from a response."""
+    """Parse --if-version: a version, or an ETag copied from a response."""
     if not text.isascii():
         raise argparse.ArgumentTypeError("expected a version, as `get --print-version` prints it")
     return text.strip().removeprefix("W/").strip('"')

@@ -13,7 +13,7 @@ from .transport import backoff
 class Client(Keyspace):
     """A thread-safe client for one mode: give it CP's addresses (port 5001) or AP's (port 5002).
 
-    `edges` may include the standby region's. `timeout` is how many seconds a request is retried for.
+    `edges` may include the standby region's edges. `timeout` is how many seconds a request is retried for.
     """
 
     def update(self, key: str, change: Callable[[bytes | None], bytes | str | None], *, ttl: float | None = None) -> bytes | None:
@@ -39,8 +39,8 @@ class Client(Keyspace):
             time.sleep(backoff(min(conflicts, 5)))
 
     def lock(self, key: str, ttl: float, wait: float | None = None, *, poll: float | None = None) -> Lock:
-        """A lease of `ttl` seconds, for use in a `with` statement. Needs CP.
+        """Return a lock with a lease of `ttl` seconds, for use in a `with` statement. Needs CP.
 
-        `wait` limits the seconds spent acquiring it, and `poll` those between two attempts.
+        `wait` limits the seconds spent acquiring it, and `poll` limits the seconds between attempts.
         """
         return Lock(self, key, ttl, wait, poll=poll)

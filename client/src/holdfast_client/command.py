@@ -55,7 +55,7 @@ def _client(given: argparse.Namespace) -> Client:
     if given.token_file is not None:
         try:
             saved = Path(given.token_file).read_bytes()
-        except OSError as error:  # without the name, which may be the token
+        except OSError as error:  # omit the file name from the message: the user may have passed the token itself
             raise ValueError(f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN") from None
         token = saved.decode(json.detect_encoding(saved), errors="replace")
     if not given.url:
@@ -112,7 +112,10 @@ def _has_keys(client: Client, prefix: str) -> bool:
 
 
 def _no_match(prefix: str) -> None:
-    """A key may contain *, so a prefix is taken for a pattern only once it has matched nothing."""
+    """Warn that `prefix` matched no key, or raise ValueError if it looks like a glob.
+
+    Keys may contain *, so a * counts as a mistake only once the prefix has matched nothing.
+    """
     if "*" in prefix:
         raise ValueError(f"no key starts with {prefix!r}. A prefix is not a pattern: give only the part before the *")
     if prefix:
@@ -140,7 +143,7 @@ def _export(client: Client, given: argparse.Namespace) -> int:
 
 @contextlib.contextmanager
 def _output(name: str) -> Iterator[IO[bytes]]:
-    """A file appears only when it is complete, readable by its owner alone."""
+    """Open the export's destination. A regular file appears only once it is complete, and only its owner can read it."""
     if name == "-" or name.startswith(("/dev/std", "/dev/fd/")) or (os.path.exists(name) and not os.path.isfile(name)):
         with open(sys.stdout.fileno() if name == "-" else name, "wb", closefd=name != "-") as stream:
             yield stream
@@ -174,7 +177,7 @@ def _import(client: Client, given: argparse.Namespace) -> int:
 
 
 def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> None:
-    """Read the whole file before anything is written."""
+    """Validate the whole file, and the token's access to its keys, before anything is written."""
     progress, extremes = Progress("Checked"), list[str]()
     try:
         for record in export_file.read(file):
@@ -187,7 +190,7 @@ def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> 
             raise BadFile(f"cannot import {given.source}: {error}.{fix}") from None
         say(f"Warning about {given.source}: {error}.")
     job.progress.start(progress.count)
-    job.check_access(extremes)  # a prefix that covers the first and the last key covers all
+    job.check_access(extremes)  # a token prefix that covers the smallest and the largest key covers every key between them
 
 
 def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
@@ -197,8 +200,8 @@ def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
 
 @contextlib.contextmanager
 def _seekable(name: str) -> Iterator[IO[bytes]]:
-    """A pipe is copied to a temporary file, because it is read twice."""
-    if re.search("[:@=]", name) and not os.path.exists(name):  # not quoted, because it may hold a password
+    """Open the import's source as a seekable file. The import reads it twice, so a pipe is copied to a temporary file."""
+    if re.search("[:@=]", name) and not os.path.exists(name):  # omit the name from the message: it may be a URL with a password
         raise BadFile(f"the source is neither a file nor a URL that starts with {', '.join(redis_url.SCHEMES)}")
     with open(_stdin().fileno() if name == "-" else name, "rb", closefd=name != "-") as file:
         if file.seekable() and file.tell() == 0:

@@ -22,9 +22,10 @@ from .addresses import Address, Addresses
 from .errors import OutcomeUnknown, Unavailable
 
 CP_PORT = 5001
-#: So that an edge that went silent leaves time to try the others.
+#: The connect timeout. It is short, so that an unresponsive edge leaves time to try the others.
 CONNECT_SECONDS = 2.0
-#: Well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the edge closes the connection.
+#: How long an idle connection may be reused. This is well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the
+#: edge closes the connection.
 IDLE_SECONDS = 20.0
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 
@@ -36,7 +37,7 @@ class Response:
     body: bytes
 
     def json(self) -> dict[str, Any]:
-        """Empty unless the body is a JSON object, as from a load balancer's error page."""
+        """Return the body as a JSON object, or {} if it is something else, such as a load balancer's error page."""
         with contextlib.suppress(ValueError):
             if isinstance(found := json.loads(self.body), dict):
                 return found
@@ -44,7 +45,7 @@ class Response:
 
     @property
     def edge_failed(self) -> bool:
-        """The address could not serve, or is not Holdfast's."""
+        """Whether the response shows that the server could not serve the request, or is not a Holdfast edge."""
         foreign = self.headers.get_content_type() not in ("application/json", "application/octet-stream")
         return self.status >= 500 or self.status == 408 or foreign
 
@@ -58,7 +59,10 @@ class _Connection:
 
 
 class Endpoint:
-    """One edge, or a DNS name for several. Thread-safe without a lock, which a fork could leave held."""
+    """A connection pool for one edge, or for a DNS name with several.
+
+    Thread-safe without a lock, because a fork could leave a lock held.
+    """
 
     def __init__(self, url: str, tls: ssl.SSLContext) -> None:
         try:
@@ -74,12 +78,12 @@ class Endpoint:
         self._tls = tls if parts.scheme == "https" else None
         self._addresses = Addresses(self._host, self._port)
         self._idle: deque[_Connection] = deque()
-        #: Replaced at each failure. Connections of an earlier generation are not used again.
+        #: Identifies the current generation of connections. Each failure starts a new one, and older connections are not reused.
         self._generation = object()
         self._pid = os.getpid()
 
     def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float, silence: float) -> Response:
-        """Raises Unavailable if the request was not sent, and OutcomeUnknown if it got no complete response.
+        """Send one request. Raises Unavailable if it was not sent, and OutcomeUnknown if it got no complete response.
 
         `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected.
         """
@@ -109,7 +113,10 @@ class Endpoint:
                 self._idle.pop().http.close()
 
     def _abandon(self, address: Address) -> None:
-        """Also drops the connections to the name's other addresses: if the whole region is lost, each would cost another write."""
+        """Mark `address` as failed, and drop all pooled connections, even those to other addresses.
+
+        If the whole region is lost, each of those connections would make another write fail.
+        """
         self._addresses.mark_failed(address)
         self._generation = object()
         self.close()
@@ -142,13 +149,13 @@ class Endpoint:
                     break
         except OSError as error:
             raise Unavailable(f"cannot resolve {self.url}: {error}") from None
-        # An address without a route, such as IPv6 on an IPv4 network, must not hide a wrong CA.
+        # Ignore unroutable addresses, such as IPv6 on an IPv4 network, so that a wrong CA is still reported as a certificate error.
         routable = [error for error in errors.values() if error.errno not in NO_ROUTE]
         code = "certificate" if routable and all(isinstance(error, ssl.SSLCertVerificationError) for error in routable) else ""
         raise Unavailable(f"cannot connect to {self.url}: " + ", ".join(f"{error} at {ip}" for ip, error in errors.items()), code)
 
     def _open(self, address: Address, seconds: float) -> http.client.HTTPConnection:
-        """The certificate is verified against the name, not the address."""
+        """Connect to `address`. The certificate is verified against the URL's host name, not against this address."""
         with contextlib.ExitStack() as on_error:
             plain = on_error.enter_context(socket.socket(address.family))
             plain.settimeout(seconds)
@@ -166,8 +173,8 @@ class Endpoint:
 
 
 def _was_closed(connection: http.client.HTTPConnection) -> bool:
-    """An idle connection is readable only if its peer has closed it."""
-    if not hasattr(select, "poll"):  # Windows. Elsewhere select fails on descriptors above 1023
+    """Whether the peer has closed this idle connection. Nothing else makes an idle connection readable."""
+    if not hasattr(select, "poll"):  # Windows has no poll. Elsewhere, avoid select, which fails on descriptors above 1023
         return bool(select.select([connection.sock], [], [], 0)[0])
     poll = select.poll()
     poll.register(connection.sock, select.POLLIN)

@@ -1,8 +1,12 @@
-"""A write that raises anything but OutcomeUnknown was not applied. LockLost means that the lease is over, whatever was written."""
+"""The client's exceptions.
+
+A write that raises anything but OutcomeUnknown was not applied. LockLost says only that the lease is over, not whether anything was
+written.
+"""
 
 
 class HoldfastError(Exception):
-    """`code` and `reason` are the service's, if it answered."""
+    """The base class of the client's errors. `code` and `reason` come from the service's error response, if there was one."""
 
     def __init__(self, message: str, code: str = "", reason: str = "") -> None:
         super().__init__(message)
@@ -22,7 +26,7 @@ class Unavailable(HoldfastError):
 
 
 class RateLimited(Unavailable):
-    """The token's rate limit lasts longer than the timeout."""
+    """The token's rate limit is exceeded, and does not reset before the timeout."""
 
     retry_after: float = 1.0
     #: The token's limits as (requests, seconds), the shortest window first. Older releases report none.

@@ -1,6 +1,6 @@
 """The export format: JSON lines between a header and a trailer that counts them, so that a truncated file is recognized.
 
-The reader also takes what other tools make of it: gzip, UTF-16, a byte-order mark, any line endings, indented JSON, or one JSON array.
+The reader also accepts exports converted by other tools: gzip, UTF-16, a byte-order mark, any line endings, indented JSON, or a JSON array.
 """
 
 import base64
@@ -19,9 +19,10 @@ from .keyspace import Entry
 
 HEADER, TRAILER = "holdfast_export", "end_of_export"
 FIELDS = ("key", "value", "value_base64", "expires", "ttl", "version")
-#: A record of `consul kv export`, whose value is Base64.
+#: The fields of a `consul kv export` record, whose value is Base64.
 CONSUL_FIELDS = {"key", "flags", "value"}
-#: Other formats, by a field that identifies them. Merely removing their unknown fields would import Base64 as text.
+#: Conversion hints for other tools' formats, keyed by a field that identifies the format. Without a hint, a user might just remove the
+#: unknown fields, and import the Base64 values as text.
 BASE64_SOURCES = {
     "flags": "If this is from Consul, its values are Base64. Convert it with: jq '.[] | {key, value_base64: .value}'",
     "LockIndex": """Consul's values are Base64. Convert the file with: jq '.[] | {key: .Key, value_base64: (.Value // "")}'""",
@@ -35,7 +36,7 @@ _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
 class BadFile(Exception):
-    """Says where the file is invalid, and why."""
+    """The import's source is invalid or unreadable. The message says where and why."""
 
 
 class Incomplete(BadFile):
@@ -44,7 +45,7 @@ class Incomplete(BadFile):
 
 @dataclass(frozen=True)
 class Record:
-    """`expires` is in Unix milliseconds. `line` is 0 if the record is not from a file."""
+    """One key to import. `expires` is in Unix milliseconds. `line` is 0 if the record is not from a file."""
 
     key: str
     value: bytes
@@ -53,7 +54,7 @@ class Record:
 
 
 def write(entries: Iterable[Entry], prefix: str, file: IO[bytes] | gzip.GzipFile) -> int:
-    """Returns the number of keys. The output is ASCII, so it survives a shell that converts encodings."""
+    """Write an export and return the number of keys. The output is ASCII, so it survives a shell that converts encodings."""
 
     def line(fields: dict[str, Any]) -> None:
         file.write(json.dumps(fields).encode() + b"\n")
@@ -72,7 +73,10 @@ def write(entries: Iterable[Entry], prefix: str, file: IO[bytes] | gzip.GzipFile
 
 
 def read(file: IO[bytes]) -> Iterator[Record]:
-    """The records of a seekable file, from its start. Raises BadFile at an invalid one, and Incomplete after the last."""
+    """Yield the records of a seekable file, from its start.
+
+    Raises BadFile at an invalid record. If records are missing, raises Incomplete after yielding the rest.
+    """
     headers = trailers = promised = count = 0
     try:
         with _as_text(file) as text:
@@ -113,7 +117,10 @@ def key_fault(key: str) -> str:
 
 @contextlib.contextmanager
 def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
-    """Leaves `file` open. Invalid UTF-8 becomes surrogates, so that the record which contains it is reported with its line."""
+    """Wrap `file` as text, detecting gzip and the encoding.
+
+    Leaves `file` open. Invalid UTF-8 becomes surrogates, so that the record which contains it is reported with its line.
+    """
     file.seek(0)
     compressed = file.read(2) == b"\x1f\x8b"
     file.seek(0)
@@ -129,7 +136,7 @@ def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
 
 
 def _objects(text: io.TextIOWrapper) -> Iterator[tuple[int, dict[str, Any]]]:
-    """Each JSON object with its first line. Holds only one of them in memory, even if all are on one line."""
+    """Yield (starting line number, object) for each JSON object. Holds only one in memory, even if all are on one line."""
     decode = json.JSONDecoder(object_pairs_hook=_unique).raw_decode
     buffer, at, line, open_arrays = "", 0, 1, 0
     while True:
@@ -189,5 +196,6 @@ def _record(fields: dict[str, Any], line: int) -> Record:
             raise bad(f'"ttl" must be a number of seconds above 0 and up to {MAX_TTL_SECONDS}, and excludes "expires"')
         expires = (now + ttl) * 1000
     elif expires is not None and (type(expires) not in (int, float) or not 1e11 < expires < (now + 2 * MAX_TTL_SECONDS) * 1000):
-        raise bad('"expires" must be a number of Unix milliseconds, such as 1800000000000')  # seconds would look long expired
+        # A time in Unix seconds would be read as long expired.
+        raise bad('"expires" must be a number of Unix milliseconds, such as 1800000000000')
     return Record(str(key), value, expires, line)

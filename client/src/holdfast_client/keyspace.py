@@ -21,7 +21,7 @@ KEY_HEADER = "Holdfast-Key"
 
 @dataclass(frozen=True)
 class Entry:
-    """`expires` is in Unix milliseconds. `stale` and `read_your_writes` are what an AP read reports."""
+    """A key with its value and version. `expires` is in Unix milliseconds. Only AP reads report `stale` and `read_your_writes`."""
 
     key: str
     value: bytes
@@ -43,7 +43,7 @@ class Keyspace:
     ) -> None:
         urls = edges.replace(",", " ").split() if isinstance(edges, str) else edges
         self._transport, self._options = Transport(list(dict.fromkeys(urls)), token, ca_file), Options(timeout)
-        #: Empty outside a session, which tells the service not to create a cookie session.
+        #: Sent with each request for a key. Outside a session it is empty, which tells the service not to create a cookie session.
         self.session_token = ""
         self._session_lock: threading.Lock | None = None
 
@@ -58,13 +58,16 @@ class Keyspace:
         self._transport.close()
 
     def session(self, token: str = "") -> Self:
-        """A client on the same connections that reads its own AP writes. `token` continues another one's `session_token`."""
+        """Return a client that reads its own AP writes, and shares this client's connections.
+
+        To continue another session, pass its `session_token` as `token`.
+        """
         session = copy.copy(self)
         session.session_token, session._session_lock = token, threading.Lock()
         return session
 
     def get(self, key: str) -> Entry | None:
-        """None if the key is absent or has expired."""
+        """Return the key's entry, or None if the key is absent or has expired."""
         return self._get(key, {})
 
     def _get(self, key: str, condition: dict[str, str]) -> Entry | None:
@@ -76,7 +79,7 @@ class Keyspace:
             raise Refused("the response has no ETag: the address is not Holdfast's, or a proxy removed it")
         expires = int(headers["Holdfast-Expires"]) if "Holdfast-Expires" in headers else None
         honoured = {"true": True, "false": False}.get(headers.get("Holdfast-Read-Your-Writes", ""))
-        version = headers["ETag"].removeprefix("W/").strip('"')  # a compressing proxy weakens it
+        version = headers["ETag"].removeprefix("W/").strip('"')  # a compressing proxy adds W/ to the ETag
         return Entry(key, response.body, version, expires, headers.get("Holdfast-Stale") == "true", honoured)
 
     def put(
@@ -89,7 +92,7 @@ class Keyspace:
         if_absent: bool = False,
         idempotent: bool = False,
     ) -> str:
-        """Returns the new version. `ttl` is in seconds; without it the key does not expire. Conditions need CP.
+        """Store a value and return its version. `ttl` is in seconds; without it the key does not expire. Conditions need CP.
 
         `idempotent` allows a retry after an unknown outcome. The write may then be applied twice, and overwrite another in between.
         """
@@ -99,11 +102,14 @@ class Keyspace:
         return self._write("PUT", key, query, value.encode() if isinstance(value, str) else value, if_version, if_absent, idempotent)
 
     def delete(self, key: str, *, if_version: str | None = None, idempotent: bool = False) -> None:
-        """Without a condition, it succeeds even if the key is absent."""
+        """Delete a key. Without `if_version`, this succeeds even if the key is absent."""
         self._write("DELETE", key, "", None, if_version, False, idempotent)
 
     def page(self, prefix: str = "", after: str = "", *, values: bool = False) -> tuple[list[Entry], str | None]:
-        """One page, which may be empty, and the `after` of the next; None after the last. Without `values` they are empty."""
+        """Return one page of entries, which may be empty, and a cursor to pass as `after` for the next page.
+
+        The cursor is None on the last page. Each entry's value is empty unless `values` is true.
+        """
         query = urlencode({"prefix": prefix, "after": after, "values": str(values).lower()})
         found = self._transport.request("GET", f"/v1/kv?{query}", None, {}, self._options, repeatable=True).json()
         if "items" not in found:
@@ -122,7 +128,7 @@ class Keyspace:
             yield from entries
 
     def _with_options(self, **changes: Any) -> Self:
-        """For this package: a client on the same connections that retries differently."""
+        """Return a client with different retry options that shares this client's connections. Internal to this package."""
         other = copy.copy(self)
         other._options = replace(self._options, **changes)
         return other
@@ -131,9 +137,9 @@ class Keyspace:
         self, method: str, key: str, query: str, body: bytes | None, if_version: str | None, if_absent: bool, idempotent: bool
     ) -> str:
         headers = ({} if if_version is None else {"If-Match": f'"{if_version}"'}) | ({"If-None-Match": "*"} if if_absent else {})
-        # A version matches at most once. A key can be absent again, so that condition does not make a retry safe.
+        # if_version makes a retry safe, because a version matches at most once. if_absent does not: the key can become absent again.
         repeatable = idempotent or if_version is not None
-        with self._session_lock or contextlib.nullcontext():  # each token builds on the one before
+        with self._session_lock or contextlib.nullcontext():  # serialize a session's writes: each session token builds on the previous one
             response = self._request(method, key, query, body, headers, repeatable)
             if self._session_lock:
                 self.session_token = response.headers.get(SESSION_HEADER, self.session_token)

@@ -1,7 +1,8 @@
-"""A lock as a key that expires: created if absent, then renewed and released by version.
+"""A lock stored as an expiring key. It is acquired with if_absent, then renewed and released with if_version.
 
-Reading the value back resolves a write whose outcome is unknown. A delayed create can be applied at any time, even after another client
-has held the lock, so a grant's renewals store a value that no create has. Finding that value proves an unbroken chain of versions.
+If a write's outcome is unknown, the client reads the key back. Finding the value of its own acquisition would not prove that it held the
+lock throughout: a delayed create can be applied at any time, even after another client has held the lock. Renewals therefore store a second
+unique value. Only writes with if_version store that value, so finding it proves that the lock was held without a break.
 """
 
 import contextlib
@@ -18,27 +19,29 @@ from .errors import ConditionFailed, HoldfastError, LockLost, LockTimeout, Outco
 from .keyspace import Keyspace
 from .transport import MAX_BACKOFF_SECONDS
 
-#: With the longest pause, a holder and two waiters stay below 1,000 requests an hour.
+#: The range of pauses between attempts to acquire. At the longest pause, a holder and two waiters stay below the default rate limit of
+#: 1,000 requests an hour.
 MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.05, 15.0
-#: However little of the wait is left, a request gets enough time to pass over a dead edge, up to OVERRUN_SECONDS in all.
+#: Even if `wait` is nearly over, a request gets MIN_REQUEST_SECONDS, enough to skip a dead edge. In total, requests may overrun `wait` by
+#: OVERRUN_SECONDS.
 MIN_REQUEST_SECONDS, OVERRUN_SECONDS = 3.0, 6.0
-#: Writes that one renewal or release tries.
+#: How many times a renewal or release tries its write.
 ATTEMPTS = 3
 
 
 class LockUnavailable(LockTimeout, Unavailable):
-    """The wait ended during an outage."""
+    """The wait for the lock timed out while the service was unavailable."""
 
 
 class LockRateLimited(LockTimeout, RateLimited):
-    """The wait ended before the rate limit did."""
+    """The wait for the lock timed out while the token was rate-limited."""
 
 
 class Lock:
-    """For one thread. Nothing renews it in the background.
+    """A lock with a lease of `ttl` seconds, for use by one thread. Nothing renews it in the background.
 
-    `token` is the fencing token: a string that is larger with every grant. A paused process or an unplanned failover can leave two
-    clients believing that they hold the lock, so the protected resource must refuse a token smaller than the largest it has seen.
+    `token` is the fencing token: a string that is larger with every grant. A paused process or an unplanned failover can leave two clients
+    believing that they hold the lock, so the protected resource must refuse a token smaller than the largest it has seen.
     """
 
     def __init__(self, client: Keyspace, key: str, ttl: float, wait: float | None = None, *, poll: float | None = None) -> None:
@@ -60,11 +63,13 @@ class Lock:
 
     @property
     def remaining(self) -> float:
-        """Seconds of the lease that are left at least, counted from when the request was sent."""
+        """A lower bound on the seconds left of the lease. The lease is counted from when its request was sent."""
         return max(0.0, self._ends - time.monotonic())
 
     def acquire(self) -> str:
-        """Returns the fencing token. Raises LockTimeout after the wait, and Unavailable after the client's timeout.
+        """Acquire the lock and return the fencing token.
+
+        Raises LockTimeout once `wait` has passed, and Unavailable if an outage outlasts the client's timeout.
 
         Raises OutcomeUnknown instead if an attempt was not confirmed. That attempt may block the lock for one `ttl`.
         """
@@ -77,7 +82,7 @@ class Lock:
         return self.token
 
     def renew(self) -> None:
-        """Restart the lease; the token stays. Raises LockLost. After any other error the earlier lease still counts."""
+        """Restart the lease, keeping the fencing token. Raises LockLost. After any other error, the previous lease remains valid."""
         with self._tracking_writes("renewal"):
             for _ in range(ATTEMPTS):
                 if not self._version:
@@ -92,7 +97,7 @@ class Lock:
         raise LockLost(f"the lock {self.key} has expired or was taken")
 
     def release(self) -> None:
-        """Raises LockLost if the lock was not held until now. If the service cannot be reached, the lock expires by itself."""
+        """Release the lock. Raises LockLost if it had already been lost. If the service is unreachable, the lock expires by itself."""
         version, in_time = self._version, self.remaining > 0
         self._version, self._ends = "", 0.0
         with self._tracking_writes("release"):
@@ -112,7 +117,7 @@ class Lock:
 
     @contextlib.contextmanager
     def _tracking_writes(self, action: str) -> Iterator[None]:
-        """After an unconfirmed write, no error may claim that nothing was written."""
+        """Convert errors to OutcomeUnknown once a write may have been applied, because other errors promise that nothing was written."""
         self._wrote = False
         try:
             yield
@@ -149,11 +154,14 @@ class Lock:
             time.sleep(min(deadline - now, pause + (limited.retry_after if limited else 0)))
 
     def _take_if_free(self, deadline: float) -> str:
-        """Polls by reading, because a lost read leaves nothing in doubt."""
+        """Read the key, and take the lock unless another client holds it. Return the new version, or "".
+
+        Polling uses reads because a failed read, unlike a failed write, has no unknown outcome.
+        """
         entry = self._until(deadline).get(self.key)
         if entry and entry.value != self._value:
             return ""
-        # An unconfirmed attempt's lease began at an unknown time, so it is renewed.
+        # If the key exists, our own unconfirmed attempt created it. That lease began at an unknown time, so renew it.
         return self._put(self._until(deadline), entry.version if entry else None)
 
     def _until(self, deadline: float) -> Keyspace:
@@ -162,7 +170,7 @@ class Lock:
         return self._client._with_options(timeout=seconds, wait_out_rate_limit=False)
 
     def _put(self, client: Keyspace, version: str | None) -> str:
-        """The new version. Empty unless the write was confirmed while its lease was still running."""
+        """Create or renew the lock's key. Return the new version, or "" unless the write was confirmed before its lease ran out."""
         ends = time.monotonic() + self.ttl
         self._ends = min(self._ends, ends)  # the caller may have lowered the ttl
         try:
@@ -170,7 +178,7 @@ class Lock:
         except ConditionFailed:
             return ""
         except OutcomeUnknown as error:
-            if error.code == "bad_key":  # every attempt would end like this
+            if error.code == "bad_key":  # a proxy changed the key, so retrying would not help
                 raise
             version = None
         self._wrote = True
@@ -180,7 +188,7 @@ class Lock:
         return version
 
     def _held_version(self, confirmed: str) -> str:
-        """The key's version if it is the last confirmed one, or that of a later renewal. Otherwise empty."""
+        """Return the key's version if we still hold the lock, either at version `confirmed` or through a later renewal. Otherwise ""."""
         # If-Match lets the read use the rate limit's reserve, which waiters cannot exhaust.
         entry = self._client._get(self.key, {"If-Match": "*"})
         return entry.version if entry and (entry.version == confirmed or entry.value == self._value) else ""

@@ -28,7 +28,10 @@ class Progress:
             say(f"{self._verb} {self.count:,}{of} keys, {rate:,.0f} a second{self.estimate()}", end="\r" if self._live else "\n")
 
     def estimate(self, wait: float = 0.0) -> str:
-        """A clause with the time left, which is at least `wait` seconds. Empty if the total or the rate limit is unknown."""
+        """Return text such as ", about 5 min left", or "" if the total or the rate limit is unknown.
+
+        When rate-limited, the estimate is at least `wait` seconds.
+        """
         if not self._total or self.limits == ():
             return ""
         left = self._total - self.count
@@ -46,7 +49,7 @@ def duration(seconds: float) -> str:
 
 
 def say(message: str, end: str = "\n") -> None:
-    """Replaces the line of progress, if there is one."""
+    """Print a message to standard error. On a terminal, it overwrites the progress line."""
     with contextlib.suppress(OSError):  # the terminal may have hung up
         sys.stderr.write(("\x1b[K" if sys.stderr.isatty() else "") + message + end)
         sys.stderr.flush()

@@ -15,7 +15,7 @@ from . import redis_url
 from .export_file import MAX_TTL_SECONDS, BadFile, Record, key_fault
 from .progress import say
 
-#: Values in memory at once.
+#: How many values are fetched, and held in memory, at once.
 BATCH = 64
 CLUSTER_SLOTS = 16384
 RESHARDING = "the Redis Cluster's slots are moving, so keys could be missed. Import again once `redis-cli --cluster check` passes"
@@ -25,7 +25,10 @@ Skip = Callable[[str, str], None]
 
 
 def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Record]:
-    """Calls `skip(key, why)` for each key that cannot be imported. A key may come twice. Raises BadFile."""
+    """Yield a record for each Redis string whose key starts with `prefix`.
+
+    Calls `skip(key, why)` for each key that cannot be imported. SCAN may return a key twice. Raises BadFile.
+    """
     redis_url.check(url)
     try:
         import redis
@@ -48,7 +51,7 @@ def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Recor
                 _warn_of_missing_keys(seed, options.get("db", 0))
                 yield from _strings(seed, prefix, skip)
                 return
-            if options.pop("path", None):  # the other primaries are not behind this socket
+            if options.pop("path", None):  # a Unix socket reaches only one node, so connect to the primaries over TCP
                 del options["connection_class"]
             addresses = sorted({(host or options.get("host", "localhost"), port) for host, port in announced})
             say(f"Reading a Redis Cluster from its primaries: {', '.join(f'{host}:{port}' for host, port in addresses)}.")
@@ -59,12 +62,14 @@ def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Recor
                 yield from _strings(primary, prefix, skip)
             if _ownership(primaries) != before:
                 raise BadFile(RESHARDING)
-    except redis.exceptions.AskError:  # also MOVED
+    except redis.exceptions.AskError:  # also catches MovedError, a subclass
         raise BadFile(f"this node is a replica, or {RESHARDING}" if single_node else RESHARDING) from None
-    except (redis.RedisError, ValueError, TypeError, OverflowError) as error:  # the last three: a parameter that redis-py rejects
+    # The built-in exceptions come from URL parameters that redis-py rejects.
+    except (redis.RedisError, ValueError, TypeError, OverflowError) as error:
         if isinstance(error, redis.AuthenticationError) and not fix:
             fix = " Give the password in REDISCLI_AUTH, and a user as redis://USER@HOST"
-        cause = str(error).partition(", with args beginning")[0]  # Redis repeats an unknown command's arguments, even AUTH's
+        # Drop the arguments that Redis echoes for an unknown command: for AUTH, they include the password.
+        cause = str(error).partition(", with args beginning")[0]
         raise BadFile(f"cannot read from Redis: {cause.rstrip('.')}.{fix}") from None
 
 
@@ -75,11 +80,11 @@ def _optional(node: Any, *command: str) -> Any:
 
 
 def _primary_addresses(node: Any) -> set[tuple[str, int]] | None:
-    """None unless the node belongs to a cluster. An empty host stands for the node's own."""
+    """Return the (host, port) of each primary, or None if `node` is not in a cluster. An empty host means the same host as `node`."""
     ranges = _optional(node, "CLUSTER", "SLOTS")
     if ranges is not None:
         return {((primary[0] or b"").decode(), primary[1]) for _, _, primary, *_ in ranges}
-    hello = _optional(node, "HELLO", "2") or []  # no ACL can forbid it
+    hello = _optional(node, "HELLO", "2") or []  # fall back on HELLO, which no ACL can forbid
     if b"cluster" in hello:
         raise BadFile(f"this is a Redis Cluster. Allow the user CLUSTER SLOTS and CLUSTER NODES, {SINGLE_NODE}")
     if b"sentinel" in hello:
@@ -88,7 +93,7 @@ def _primary_addresses(node: Any) -> set[tuple[str, int]] | None:
 
 
 def _ownership(primaries: list[Any]) -> list[list[bytes]]:
-    """Each primary's slot ranges by its own account. Raises BadFile unless they cover all slots, and none is migrating."""
+    """Return the slot ranges that each primary reports for itself. Raises BadFile if a slot is unassigned or migrating."""
     lines = [line.split() for node in primaries for line in node.execute_command("CLUSTER", "NODES").splitlines()]
     owned = [fields[8:] for fields in lines if b"myself" in fields[2]]
     ranges = [each.split(b"-") for ranges in owned for each in ranges]

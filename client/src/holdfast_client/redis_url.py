@@ -1,4 +1,4 @@
-"""Validates a Redis URL. redis-py takes an invalid database for 0, and quotes parts of an unescaped password in its errors."""
+"""Validates a Redis URL, because redis-py treats an invalid database as 0, and quotes parts of an unescaped password in its errors."""
 
 import re
 from urllib.parse import parse_qsl, urlsplit
@@ -6,7 +6,7 @@ from urllib.parse import parse_qsl, urlsplit
 from .export_file import BadFile
 
 SCHEMES = ("redis://", "rediss://", "unix://")
-#: The parameters that do not change what is read. rediss:// also takes redis-py's ssl_*.
+#: The allowed URL parameters. Apart from db, none changes what is read. rediss:// also allows redis-py's ssl_* parameters.
 PARAMETERS = (
     "db username password protocol client_name lib_name lib_version encoding encoding_errors max_connections health_check_interval "
     "retry_on_timeout socket_timeout socket_connect_timeout socket_keepalive socket_read_size"
@@ -15,7 +15,7 @@ MALFORMED = "the Redis URL is malformed. Give redis://[USER@]HOST:PORT/DB with o
 
 
 def check(url: str) -> None:
-    """Raises BadFile, with no text that could belong to a password."""
+    """Raise BadFile if the URL is invalid. The message never includes text that could be part of a password."""
     try:
         parts = urlsplit(url)
         port, parameters = parts.port, parse_qsl(parts.query, keep_blank_values=True)

@@ -15,7 +15,7 @@ def install() -> None:
     _received = False
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):
         number = getattr(signal, name, None)  # Windows has no SIGHUP
-        if number and signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+        if number and signal.getsignal(number) != signal.SIG_IGN:  # an ignored signal, such as SIGHUP under nohup, stays ignored
             signal.signal(number, _interrupt)
 
 

@@ -16,7 +16,7 @@ from .progress import LOG_SECONDS, Progress, duration, say
 
 T = TypeVar("T")
 WRITTEN, EXPIRED, KEPT, TOO_LARGE = "written", "already expired", "already present", "too large"
-#: Bounds the values in flight. On a slow link, more of them would only make each request time out.
+#: The limit on the total size of the values in flight. On a slow link, sending more at once would only make each request time out.
 WINDOW_BYTES = 2 << 20
 
 
@@ -37,7 +37,7 @@ class Patience:
                     raise
 
     def _announce(self, error: RateLimited) -> None:
-        """Once for each wait, however many threads share it."""
+        """Print a rate limit notice, only once per wait even if several threads are waiting."""
         with self._notice_lock:
             if time.monotonic() < self._next_notice:
                 return
@@ -70,7 +70,7 @@ class Import:
         self._workers, self._keep_existing = workers, keep_existing
         self.progress = Progress("Imported")
         self._patience = Patience(self.progress)
-        # Waiting here, not in the client, lets each retry recompute the key's remaining lifetime.
+        # Wait out rate limits in Patience instead of in the client, so that each retry recomputes the key's remaining TTL.
         self._client = client._with_options(wait_out_rate_limit=False, stop=self._patience.stop)
         self._pool = ThreadPoolExecutor(workers)
         self._window: deque[tuple[Record, Future[str]]] = deque()
@@ -90,7 +90,7 @@ class Import:
                 say(self.summary())
 
     def check_access(self, keys: Iterable[str]) -> None:
-        """Raises Refused if the token may not read one of them."""
+        """Raise Refused if the token may not read one of `keys`."""
         for key in keys:
             try:
                 self._patience.call(partial(self._client.get, key))
@@ -118,7 +118,7 @@ class Import:
         return (
             len(self._window) < 2 * self._workers
             and len(record.value) + sum(len(other.value) for other, _ in self._window) <= WINDOW_BYTES
-            and all(record.key != other.key for other, _ in self._window)  # the last record of a key must win
+            and all(record.key != other.key for other, _ in self._window)  # never write one key concurrently: its last record must win
         )
 
     def _write(self, record: Record) -> str:
@@ -155,7 +155,10 @@ class Import:
             self.counts[outcome] += 1
 
     def _report_stop(self) -> None:
-        """The window starts at the first record that is not known to be done. Nothing behind the window was sent."""
+        """Report what was written before the import stopped.
+
+        `_window` starts at the first record that is not known to be done. No record after the window was sent.
+        """
         if not (self._window or self.progress.count):
             say("Nothing was written.")
             return

@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from .endpoint import Endpoint, Response
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, RateLimited, Refused, Unavailable
 
-#: Outlasts a planned switchover between distant regions (about 6 s), even on busy hosts.
+#: The default timeout outlasts a planned switchover between distant regions (about 6 s), even on busy hosts.
 DEFAULT_TIMEOUT_SECONDS = 60
 MAX_BACKOFF_SECONDS = 1.0
 #: With these codes the service promises that nothing was written.
 NOT_APPLIED = ("no_quorum", "fenced", "unavailable")
 #: How long an attempt waits for a silent edge, which leaves time to try the others.
 RESPONSE_SECONDS = 5.0
-#: A body adds its upload time at this rate. Socket buffers and proxies hide the real progress.
+#: The assumed upload rate, used to extend RESPONSE_SECONDS for a request with a body. Socket buffers and proxies hide the real progress.
 UPLOAD_BYTES_PER_SECOND = 32_000
 
 
@@ -33,13 +33,14 @@ class Options:
 
 
 class Transport:
-    """Thread-safe. Stays with an edge for as long as it serves."""
+    """Sends requests to the same edge until it fails, then moves to the next. Thread-safe."""
 
     def __init__(self, urls: Sequence[str], token: str, ca_file: str | os.PathLike[str] | None) -> None:
         token = token.strip("\ufeff \t\r\n")
         if not urls or not token or not (token.isascii() and token.isprintable()):
             raise ValueError("a token is one line of ASCII text" if urls else "at least one edge's address is required")
-        if any("@" in url for url in urls):  # before any is quoted in an error: a comma may have split a password
+        # Check this before an error can quote a URL: a password with a comma may have been split across two URLs.
+        if any("@" in url for url in urls):
             raise ValueError("an edge's address takes no user or password. Give the token separately")
         tls = ssl.create_default_context(cafile=ca_file)
         self._endpoints, self._preferred = [Endpoint(url, tls) for url in urls], 0
@@ -48,7 +49,10 @@ class Transport:
     def request(
         self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], options: Options, repeatable: bool
     ) -> Response:
-        """A success, or the 404 of a missing key. `repeatable`: the request may be sent again although it may have been applied."""
+        """Send a request with retries, and return a successful response or the 404 of a missing key.
+
+        Any other result raises a HoldfastError. `repeatable` allows a retry even if the request may already have been applied.
+        """
         deadline, count = time.monotonic() + options.timeout, len(self._endpoints)
         unknown: OutcomeUnknown | None = None
         failures: dict[str, HoldfastError] = {}
@@ -60,7 +64,7 @@ class Transport:
             try:
                 seconds = max(deadline - time.monotonic(), 1.0)
                 response = endpoint.send(method, target, body, {**headers, **self._authorization}, seconds, allowances[number])
-                if response.edge_failed:  # also if this request is not retried
+                if response.edge_failed:  # send later requests to the next edge, even if this request is not retried
                     self._preferred = (number + 1) % count
                 return _checked(response, endpoint.url)
             except RateLimited as error:
@@ -77,7 +81,8 @@ class Transport:
                     if not repeatable:
                         raise
             except HoldfastError as error:
-                raise unknown or error from None  # the earlier attempt may be the reason why a condition now fails
+                # Prefer an earlier OutcomeUnknown: that attempt may have been applied, and caused a condition to fail now.
+                raise unknown or error from None
             last = failures[endpoint.url]
             if len(failures) == count and all(each.code == "certificate" for each in failures.values()):
                 raise unknown or Refused(f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code)

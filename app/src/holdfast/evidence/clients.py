@@ -15,7 +15,7 @@ from ..probe.series import Gap, longest_gap
 
 @dataclass(frozen=True, slots=True)
 class Stuck:
-    """The last ``errors`` writes of a keep-alive client all got error responses on one connection."""
+    """A stuck keep-alive client: its last writes, ``errors`` in number, all got errors on the same connection."""
 
     address: str
     connection: int
@@ -25,7 +25,7 @@ class Stuck:
 
 @dataclass(slots=True)
 class Failures:
-    """Feed it every write of one client. ``times``: when the failed ones began."""
+    """Tracks one client's failed writes. Call ``add`` for every write. ``times`` holds the failures' start times."""
 
     times: array[float] = field(default_factory=lambda: array("d"))
     _streak: Stuck | None = None
@@ -41,13 +41,16 @@ class Failures:
 
     @property
     def stuck(self) -> Stuck | None:
-        """Only a second error shows that the server kept the connection open."""
+        """The current streak of errors, or None. It takes two errors to show that the connection stayed open."""
         return self._streak if self._streak and self._streak.errors > 1 else None
 
 
 @dataclass(frozen=True, slots=True)
 class Client:
-    """``rto``: its longest time without a surviving write, in seconds since the probe began."""
+    """One client's results.
+
+    ``rto`` is its longest gap without a surviving write; the gap's start and end are in seconds since the probe began.
+    """
 
     name: str
     keep_alive: bool
@@ -61,7 +64,7 @@ class Client:
 
 
 def measure_client(name: str, failures: Failures, report: Report, fault: float) -> Client:
-    """``fault`` is on the probe's clock."""
+    """Compute one client's RTO and whether it recovered. ``fault`` is a time on the probe's monotonic clock."""
     log = report.acks.writers[name]
     surviving = log.ack_times(PRESENT)
     last = max(surviving, default=0.0)

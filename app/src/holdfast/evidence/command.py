@@ -23,7 +23,7 @@ from .textfile import textfile
 
 
 def execute(arguments: argparse.Namespace) -> int:
-    """Raises SettingsError."""
+    """Run the subcommand and return its exit code. Raises SettingsError."""
     commands = {"report": _report, "index": _index, "metrics": _metrics, "period": _period}
     return commands[arguments.evidence_command](arguments)
 

@@ -16,7 +16,8 @@ FORMAT = 1
 RECORD, PROBE, PAGE = "record.json", "probe.jsonl", "report.html"
 VERDICTS = ("passed", "failed", "interrupted")
 DEFAULT_TARGETS = {"rto_seconds": 900.0, "rpo_seconds": 300.0}
-#: Name of a target (missing it fails the drill) or an aim (shown only) -> the figure that it limits.
+#: Maps the name of each target or aim to the measured figure that it limits. Missing a target fails the drill; an aim
+#: is only displayed.
 LIMITS = {
     "rto_seconds": "rto_seconds",
     "rpo_seconds": "loss_window_seconds",
@@ -50,7 +51,11 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class Drill:
-    """A run. ``run_verdict`` is the runbook's result; once ``evaluated``, ``verdict`` includes the measurement."""
+    """The record of one runbook run, whether or not it was a drill.
+
+    ``run_verdict`` is the runbook's own result. Once the record is ``evaluated``, ``verdict`` also reflects the
+    measurements.
+    """
 
     raw: dict[str, Any]
     name: str
@@ -74,7 +79,7 @@ class Drill:
 
     @property
     def shown_verdict(self) -> str:
-        """A drill counts as passed only if it was measured."""
+        """The verdict to display. A drill counts as passed only if it was measured."""
         if self.drill and self.verdict == "passed" and not self.measured:
             return "failed"
         return self.verdict
@@ -98,7 +103,10 @@ class Drill:
 
     @property
     def lost_total(self) -> float | None:
-        """Older records have only the counts before and after the fault."""
+        """The number of lost writes.
+
+        Older records have no total, so add their counts from before and after the fault.
+        """
         before = self.number("lost_acked_writes")
         if before is None:
             return None
@@ -106,13 +114,16 @@ class Drill:
 
     @property
     def loss_window(self) -> float | None:
-        """Older records have only ``rpo_seconds``, which is the same unless writes were lost after the fault."""
+        """The loss window in seconds, or None if unknown.
+
+        Older records have only ``rpo_seconds``, which is the same unless writes were lost after the fault.
+        """
         window = self.number("loss_window_seconds")
         return self.number("rpo_seconds") if window is None and not self.number("lost_acked_after_fault") else window
 
     @property
     def unreplicated(self) -> dict[str, float | None]:
-        """The counts of a failback's export and replay; empty for other runs."""
+        """How many unreplicated writes a failback exported and replayed. Empty for other runs."""
         counts = self.mapping("facts").get("unreplicated_writes")
         return {name: number(value) for name, value in counts.items()} if isinstance(counts, dict) else {}
 
@@ -130,7 +141,7 @@ class Drill:
 
 
 def load(directory: Path) -> Drill:
-    """Raises BrokenRecord."""
+    """Read and parse the record.json in ``directory``. Raises BrokenRecord."""
     path = directory / RECORD
     try:
         if path.stat().st_size > MAX_BYTES:
@@ -146,7 +157,7 @@ def load(directory: Path) -> Drill:
 
 
 def parse(raw: Any, name: str) -> Drill:
-    """Raises BrokenRecord."""
+    """Validate the decoded record.json of the run ``name``. Raises BrokenRecord."""
     if not isinstance(raw, dict) or raw.get("format") != FORMAT:
         raise BrokenRecord(f"{RECORD} is not in format {FORMAT}")
     runbook, verdict = raw.get("runbook"), raw.get("verdict")

@@ -24,7 +24,10 @@ NAMES = {
 
 @dataclass(frozen=True, slots=True)
 class Evaluation:
-    """``reasons``: why the run did not pass, most important first. ``measured`` is False without valid probe data."""
+    """A run's verdict.
+
+    ``reasons``: why the run did not pass, most important first. ``measured`` is False without valid probe data.
+    """
 
     verdict: str
     measured: bool
@@ -33,7 +36,10 @@ class Evaluation:
 
 
 def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
-    """``measurement`` is None for a non-drill run without a probe; the runbook's result is then the verdict."""
+    """Decide whether the run passed.
+
+    ``measurement`` is None for a non-drill run without a probe; the runbook's result is then the verdict.
+    """
     reasons = []
     if drill.run_verdict == "failed":
         task = drill.text("failed_task")
@@ -145,7 +151,10 @@ def _missed(drill: Drill, measurement: Measurement) -> list[str]:
 
 
 def _coordination(drill: Drill, found: dict[str, int] | None) -> list[str]:
-    """Only an unplanned failover may lose an increment or grant the lock twice."""
+    """Return the reasons why the probe's lock and counter fail the drill.
+
+    Only an unplanned failover may lose an increment or grant the lock twice.
+    """
     if found is None:
         return []
     reasons = []

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 
 def duration(seconds: float | None) -> str:
-    """`0 s`, `0.42 s`, `12.5 s`, `2 min 5 s`, `15 min`, `1 h 2 min`."""
+    """Format a duration, such as `0 s`, `0.42 s`, `12.5 s`, `2 min 5 s`, `15 min` or `1 h 2 min`."""
     if seconds is None:
         return "–"
     if seconds < 99.95:
@@ -23,7 +23,7 @@ def _two(large: int, unit: str, small: int, part: str) -> str:
 
 
 def timestamp(at: float | None) -> str:
-    """`2026-03-01 10:00:05 UTC`."""
+    """Format a Unix time as `2026-03-01 10:00:05 UTC`."""
     return "–" if at is None else f"{datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
@@ -40,7 +40,7 @@ def clock(at: float | None) -> str:
 
 
 def percent(share: float | None) -> str:
-    """Never rounds up to 100 %."""
+    """Format a fraction as a percentage. Never rounds up to 100 %."""
     if share is None:
         return "–"
     return "100 %" if share >= 1 else f"{int(share * 1e5) / 1e3:.3f} %"

@@ -31,13 +31,17 @@ class Run:
 
 
 def runs(root: Path) -> list[Run]:
-    """Raises OSError if the root cannot be listed."""
+    """List the runs in ``root``, newest first. Raises OSError if the root cannot be listed."""
     found = [_run(path) for path in root.iterdir() if path.is_dir() and not path.name.startswith(".")]
     return sorted(found, key=lambda run: (run.at, run.name), reverse=True)
 
 
 def cross_checked(found: list[Run]) -> list[Run]:
-    """Also reports as broken a run that only its successor names, and one whose date contradicts its name."""
+    """Return the runs, with missing and misdated ones listed as broken.
+
+    A run is missing if another names it as ``previous_run`` but it has no directory. It is misdated if its start time
+    is more than a day from the time in its name.
+    """
     checked = {run.name: run for run in found}
     for run in found:
         if run.drill and (name := run.drill.text("previous_run")) and name not in checked:

@@ -74,7 +74,10 @@ def badge(class_: str, words: str) -> Html:
 
 
 def trends(drills: list[Drill], to_scale: bool = False) -> Html | None:
-    """Trend graphs per runbook: the latest measured drills evenly spaced or, with ``to_scale``, all by date."""
+    """Draw each runbook's RTO and RPO trends.
+
+    By default, the latest MAX_POINTS measured drills are spaced evenly. With ``to_scale``, all are placed by date.
+    """
     by_name: dict[str, list[Drill]] = {}
     for drill in reversed(drills):
         if drill.measured and drill.number("rto_seconds") is not None:

@@ -28,7 +28,11 @@ def text(raw: str) -> str:
 
 
 def tag(name: str, /, *children: Child, **attributes: str | float | bool | None) -> Html:
-    """``class_`` becomes class, ``aria_label`` aria-label; None and False leave an attribute or a child out."""
+    """Build an HTML or SVG element.
+
+    The keyword ``class_`` becomes class, and ``aria_label`` becomes aria-label. Children that are None, and attributes
+    that are None or False, are omitted.
+    """
     shown = "".join(_attribute(key, value) for key, value in attributes.items())
     if name in _VOID and not children:
         return Html(f"<{name}{shown}>" if name in ("meta", "link", "br") else f"<{name}{shown}/>")
@@ -61,7 +65,10 @@ def _attribute(key: str, value: str | float | bool | None) -> str:
 
 
 def table(head: list[str], rows: list[list[Child]], class_: str = "", caption: str = "") -> Html:
-    """On narrow screens each row becomes a labelled card. The ARIA roles keep it a table for screen readers."""
+    """Build a table.
+
+    On narrow screens each row becomes a labelled card. The ARIA roles keep it a table for screen readers.
+    """
     return tag(
         "table",
         tag("caption", caption) if caption else None,

@@ -26,7 +26,8 @@ from .zone_loss import ZoneLog, ZoneLoss
 MAX_STALL_SEC = 5.0
 MAX_STALLED_SHARE = 0.1
 MAX_UNSENT_SHARE = 0.1
-#: The fault and the phases are mapped from wall-clock time to the probe's clock. A larger step would misplace them.
+#: The most that the probe host's wall clock may jump during a run. Fault and phase times are converted from wall-clock
+#: time to the probe's monotonic clock, so a larger jump would misplace them.
 MAX_CLOCK_STEP_SEC = 1.0
 
 
@@ -50,7 +51,7 @@ class ModeResult:
     clients: list[Client] = field(default_factory=list)
     rpo_seconds: float = 0.0
     loss_window_seconds: float = 0.0
-    lost: int = 0  # including overwritten writes, unlike the next two
+    lost: int = 0  # includes overwritten writes, unlike lost_before and lost_after
     lost_before: int = 0
     lost_after: int = 0
     lost_at: dict[int, int] = field(default_factory=dict)
@@ -75,7 +76,10 @@ class ModeResult:
 
 @dataclass(frozen=True, slots=True)
 class Measurement:
-    """``began`` is the probe's Unix start time; ``reference`` is the reference time in seconds after that."""
+    """The results computed from one probe log.
+
+    ``began`` is the probe's Unix start time; ``reference`` is the reference time in seconds after that.
+    """
 
     problems: list[str]
     modes: list[ModeResult]
@@ -108,7 +112,10 @@ class Measurement:
 
 
 def measure(path: Path, drill: Drill) -> Measurement:
-    """Uses about 30 bytes per write. An invalid log is reported in ``problems`` and never raises."""
+    """Compute a drill's results from the probe log at ``path``.
+
+    Needs about 30 bytes of memory per write. An invalid log is reported in ``problems`` instead of raising.
+    """
     failures: dict[str, Failures] = defaultdict(Failures)
     report, zone, number = Report(), ZoneLog(), 0
     try:
@@ -219,7 +226,10 @@ def _mode_result(
     reference: float | None,
     pinned: list[str],
 ) -> ModeResult:
-    """``reference`` is on the probe's clock. If it is None, RTO and RPO are not computed."""
+    """Compute one mode's results.
+
+    ``reference`` is the reference time on the probe's monotonic clock. If it is None, RTO and RPO are not computed.
+    """
     logs = {w: log for w, log in report.acks.writers.items() if log.mode == mode}
     served = [writer for writer in logs if writer not in pinned]
     write = stats["operations"].get("write", {})

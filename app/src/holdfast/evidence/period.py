@@ -13,20 +13,23 @@ from .drill import Drill
 from .history import Run
 
 Json = dict[str, Any]
-#: How long a passed test counts, as in the alerts DrillOverdue and RestoreNotVerified.
+#: For how many days a passed test provides coverage. Matches the alerts DrillOverdue and RestoreNotVerified.
 VALID_DAYS = {"drill": 92, "restore_test": 8}
 INCIDENT = re.compile(r"dr_failover|open_region|recover|replace_host|heal_data|restore_(node|region|key)")
-#: Arguments that waive a check, also under the names of their role variables.
+#: Matches runbook arguments that waive a safety check, and the equivalent role variables.
 OVERRIDE = re.compile(
     r"(\w+_)?(accept_\w+|without|gone|take_over_lock|reinstated_tokens|drills_allowed)"
     r"|dns_failover_epoch|evidence_targets"
 )
-#: MAX_RUNS of roles/evidence/library/run_records.py.
+#: How many runs the monitors keep. Must equal MAX_RUNS in roles/evidence/library/run_records.py.
 MONITOR_RUNS = 1000
 
 
 def summarize(runs: list[Run], first: date, last: date, unreachable: list[str], now: float) -> Json:
-    """``runs`` is the whole history, newest first: a test before the period can cover its start."""
+    """Build the report for the days ``first`` to ``last``.
+
+    ``runs`` must be the whole history, newest first, because a test from before the period can cover its first days.
+    """
     history = [_entry(run, run.drill) for run in reversed(runs) if run.drill]
     entries = [entry for entry in history if str(first) <= entry["started"][:10] <= str(last)]
     broken = [run for run in reversed(runs) if not run.drill and (not run.at or first <= utc_day(run.at) <= last)]
@@ -84,13 +87,16 @@ def _kind(record: Drill) -> str:
         return "restore_test"
     if record.drill:
         return "drill"
-    # In a drill of automatic failover, the agents write a second record.
+    # In a drill of automatic failover, the agents write their own record of the failover. It is not an incident.
     drilled = record.mapping("arguments").get("by") == "itself" and record.text("reason").endswith(" during a drill")
     return "incident" if INCIDENT.fullmatch(record.runbook) and not drilled else "other"
 
 
 def _is_full_test(record: Drill) -> bool:
-    """A restore test of all nodes, or a drill of the largest failure domain that the deployment can lose."""
+    """Whether the run counts towards coverage.
+
+    It must be a restore test of all nodes, or a drill of the largest failure domain that the deployment can lose.
+    """
     if record.runbook == "restore_drill":
         return all(record.mapping("arguments").get(name, "all") == "all" for name in ("host", "node"))
     if record.runbook == "zone_drill":
@@ -138,7 +144,10 @@ def _quarters(entries: list[Json], broken: list[Run], first: date, last: date) -
 
 
 def _totals(runs: list[Json]) -> Json:
-    """Each run has its own targets, so a missed one ranks as worse than a longer time within its target."""
+    """Total the runs, and find the worst RTO and RPO.
+
+    Each run has its own targets, so a result that missed its target ranks as worse than a longer one that met it.
+    """
     totals: Json = {"runs": len(runs), "passed": sum(run["verdict"] == "passed" for run in runs)}
     for name in ("rto", "rpo"):
         results = [run[name] for run in runs if run[name]]

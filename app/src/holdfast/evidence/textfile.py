@@ -16,7 +16,7 @@ _METRICS = {
 
 
 def textfile(runs: list[Run]) -> str:
-    """``runs`` newest first."""
+    """Render the drill metrics in Prometheus's text format. ``runs`` must be sorted newest first."""
     newest: dict[str, Drill] = {}
     passed: dict[str, Drill] = {}
     for run in runs:

@@ -242,7 +242,10 @@ def _gap_labels(result: ModeResult, measurement: Measurement, scale: Scale, base
 
 
 def _bracket(scale: Scale, start: float, end: float, y: float, label: str, side: int) -> Html:
-    """The label goes below the bracket or, if it does not fit, on the given ``side`` (1 right, -1 left)."""
+    """Draw a labelled bracket from ``start`` to ``end``.
+
+    The label goes below the bracket or, if it does not fit, on the given ``side`` (1 right, -1 left).
+    """
     left, right = scale.x(start), scale.x(end)
     half = len(label) * CHAR_WIDTH / 2 + 6
     middle, drop = (left + right) / 2, 4.0
@@ -274,7 +277,7 @@ def _flag(measurement: Measurement, scale: Scale, bottom: float) -> Html:
 
 
 def _axis(measurement: Measurement, scale: Scale, top: float) -> Html:
-    """Ticks count from the reference time or, without one, from the probe's start."""
+    """Draw the time axis. Zero is the reference time (usually the fault) or, without one, the probe's start."""
     zero = measurement.reference or 0.0
     room = max(2.0, (scale.right - scale.left) / 62)
     step = next((s for s in STEPS if (scale.end - scale.start) / s <= room), STEPS[-1])

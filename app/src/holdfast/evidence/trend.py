@@ -15,7 +15,7 @@ FLOOR = 0.1  # seconds; a log scale has no 0, so smaller values are drawn here
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """``at``: seconds since 1970."""
+    """One drill's result in the graph. ``at`` is a Unix time."""
 
     at: float
     value: float
@@ -24,7 +24,10 @@ class Point:
 
 
 def trend(name: str, points: list[Point], target: float | None, aim: float | None, to_scale: bool) -> Html:
-    """Points in order of time, spaced evenly or, ``to_scale``, by date, which shows the gaps between them."""
+    """Draw ``points``, which must be in time order.
+
+    They are spaced evenly, unless ``to_scale`` places them by date to show the gaps between drills.
+    """
     limits = [limit for limit in (target, aim) if limit]
     low = math.log10(FLOOR)
     high = math.log10(max([1.0, *limits, *(p.value for p in points)]) * 1.6)

@@ -16,7 +16,10 @@ from ..probe.report import Report
 
 @dataclass(frozen=True, slots=True)
 class ZoneLoss:
-    """``failed_elsewhere``: reads and writes through the other zones that failed after the fault."""
+    """The result of a zone drill.
+
+    ``failed_elsewhere``: reads and writes through the other zones that failed after the fault.
+    """
 
     zone: str
     failed_elsewhere: int
@@ -30,7 +33,7 @@ class ZoneLoss:
         return [f"{what}: {count}" for what, count in counts.items() if count]
 
     def note(self, lost: Mapping[str, int]) -> str:
-        """``lost``: writes by mode."""
+        """Describe the zone's outage for the report. ``lost`` maps each mode to its number of lost writes."""
         losses = ", ".join(f"{mode.upper()} {count}" for mode, count in lost.items())
         return (
             f"Zone {self.zone} was down. Lost writes: {losses}. Failed requests in the other zones: "
@@ -41,7 +44,7 @@ class ZoneLoss:
 
 @dataclass(slots=True)
 class ZoneLog:
-    """Feed it every record of the probe. It stays empty unless the run has a lost zone."""
+    """Tracks the failed requests of a zone drill. Call ``add`` for every probe record. In other runs it stays empty."""
 
     zone: str = ""
     pinned: list[str] = field(default_factory=list)
@@ -59,7 +62,7 @@ class ZoneLog:
                 self._moved_at.setdefault(record["writer"], record["m1"])
 
     def problems(self, report: Report, fault: float) -> list[str]:
-        """Why the run proves nothing. ``fault`` is on the probe's clock."""
+        """Return the reasons why the zone drill is invalid. ``fault`` is a time on the probe's monotonic clock."""
         early = [
             f"{writer} left zone {self.zone} before the fault" for writer, at in self._moved_at.items() if at < fault
         ]

@@ -21,7 +21,8 @@ class WriterLog:
     outcome: bytearray = field(default_factory=lambda: bytearray(1))
     acked_at: array[float] = field(default_factory=lambda: array("d", [0.0]))
     state: bytearray = field(default_factory=lambda: bytearray(1))
-    versions: dict[int, str] = field(default_factory=dict)  # of register writes only
+    # By sequence number; kept only for writes to registers (reused keys).
+    versions: dict[int, str] = field(default_factory=dict)
 
     def grow(self, seq: int) -> None:
         missing = seq + 1 - len(self.outcome)
@@ -47,7 +48,8 @@ class WriterLog:
         An overwritten write cannot be read back, so it counts as lost if it lies between lost writes.
         """
         lost: list[float] = []
-        overwritten: list[float] | None = None  # since the last lost write; None after a surviving one
+        # Acknowledgement times of the overwritten writes since the last lost write; None after a surviving write.
+        overwritten: list[float] | None = None
         for seq in self.acked():
             state = state_name(self.state[seq])
             if state == LOST:
@@ -74,7 +76,10 @@ class WriterLog:
 
 
 class Acks:
-    """All writers of one file. Feed every record in order; read ``writers`` and ``layout`` afterwards."""
+    """Collects the write outcomes in one probe log.
+
+    Call ``add`` for every record in order, then read ``writers`` and ``layout``.
+    """
 
     def __init__(self) -> None:
         self.layout: Layout | None = None

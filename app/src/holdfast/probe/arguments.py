@@ -53,7 +53,7 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     report.add_argument("--fault-at", metavar="TIME", help="time of the fault: ISO 8601 with time zone, or Unix time")
     report.add_argument("--json", action="store_true", help="print JSON, including per-second data")
     canary = commands.add_parser("canary", aliases=["judge"], help="compare updated zones with the rest or a baseline")
-    canary.set_defaults(probe_command="canary")  # for either name
+    canary.set_defaults(probe_command="canary")  # also when invoked by the alias `judge`
     canary.add_argument("file", type=Path, help="log file from `run`, after the change")
     canary.add_argument("--changed", action="append", required=True, metavar="ZONE", help="updated zone (repeatable)")
     canary.add_argument("--before", type=Path, metavar="FILE", help="baseline log file from before the change")

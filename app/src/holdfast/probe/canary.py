@@ -102,14 +102,19 @@ def stats_by_mode(
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """``worse`` describes each regression. ``sure``: the result is conclusive, so there is no need to measure again."""
+    """The result of the comparison.
+
+    ``worse`` describes each regression. ``sure``: the result is conclusive, so there is no need to measure again.
+    """
 
     worse: tuple[str, ...]
     sure: bool
 
 
 def evaluate(changed: dict[str, ModeStats], others: dict[str, ModeStats], before: dict[str, ModeStats]) -> Verdict:
-    """``others``: the unchanged zones in the same run. ``before``: all zones before the change. Either may be empty.
+    """Decide whether the updated zones (``changed``) are worse than the baselines.
+
+    ``others``: the unchanged zones in the same run. ``before``: all zones before the change. Either may be empty.
 
     Failures are compared with both. Latency varies with load, so it is compared with ``before`` only if there are no
     unchanged zones.
@@ -156,7 +161,6 @@ def _exceeds(value: float, baseline: float, margin: float) -> bool:
 
 
 def summary_line(title: str, seen: dict[str, ModeStats]) -> str:
-    """A one-line summary."""
     each = [
         f"{mode.upper()} {stats.offered} requests, {stats.failed} failed, p99 {stats.p99:.0f} ms"
         + (f", {stats.stale:.0f} ms stale" if stats.staleness.count else "")

@@ -44,7 +44,7 @@ class Url:
 
     @staticmethod
     def parse(text: str) -> Url:
-        """Raises ValueError with a reason."""
+        """Parse ``scheme://host:port``. Raises ValueError that says what is wrong."""
         parts = urlsplit(text)
         if parts.scheme not in ("http", "https"):
             raise ValueError("it must start with https:// or http://")
@@ -104,7 +104,10 @@ class Connection(asyncio.Protocol):
             self._timer.cancel()
 
     def send(self, request: bytes, deadline: float, done: Done) -> None:
-        """Call ``done`` exactly once. A response that is read before the timer runs counts, even past the deadline."""
+        """Send the request, and call ``done`` exactly once with the result.
+
+        A response that arrives after ``deadline`` is still accepted if the timer has not fired yet.
+        """
         self._parser, self._done, self._deadline = Parser(), done, deadline
         if self._transport is None or not self.usable:
             self._fail("closed")
@@ -124,7 +127,10 @@ class Connection(asyncio.Protocol):
         self._timer = asyncio.get_running_loop().call_at(self._deadline, self._check_deadline)
 
     def _check_deadline(self) -> None:
-        """The timer is rearmed only when it fires, which is cheaper than one timer per request."""
+        """Fail the current request if it is overdue.
+
+        The timer is rearmed only when it fires, which is cheaper than one timer per request.
+        """
         self._timer = None
         if self._done is None:
             return
@@ -144,7 +150,7 @@ class Connection(asyncio.Protocol):
 
 
 class Client:
-    """Requests to one URL. Connections are opened as requests need them and reused, the latest first."""
+    """Sends requests to one URL. Opens connections on demand, and reuses the most recently used one first."""
 
     def __init__(self, url: Url, token: str | None, tls: ssl.SSLContext | None, lookup: Lookup = system_lookup) -> None:
         self._url, self._tls = url, tls
@@ -155,7 +161,7 @@ class Client:
         self._common = common + (f"Authorization: Bearer {token}\r\n" if token else "")
 
     def start(self) -> None:
-        """Must be called in the running event loop."""
+        """Start resolving the host name. Must be called in the running event loop."""
         self._names.start()
 
     def close(self) -> None:
@@ -164,27 +170,27 @@ class Client:
             self._idle.pop().close()
 
     async def write(self, key: str, value: str, session: str | None, timeout: float) -> Response:
-        """Raises Refused, NoAnswer."""
+        """Write a key and return the response. Raises Refused, NoResponse."""
         return await self._await_response(lambda done: self.start_write(key, value, session, timeout, done))
 
     async def request(self, method: str, target: str, headers: dict[str, str], body: bytes, timeout: float) -> Response:
-        """Any request but HEAD. Raises Refused, NoAnswer."""
+        """Send a request with any method except HEAD, and return the response. Raises Refused, NoResponse."""
         more = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         head = f"{method} {target} HTTP/1.1\r\n{self._common}{more}Content-Length: {len(body)}\r\n\r\n"
         return await self._await_response(lambda done: self._request(head.encode() + body, timeout, done))
 
     async def read(self, key: str, session: str | None, timeout: float) -> Response:
-        """Raises Refused, NoAnswer."""
+        """Read a key and return the response. Raises Refused, NoResponse."""
         return await self._await_response(lambda done: self.start_read(key, session, timeout, done))
 
     def start_write(self, key: str, value: str, session: str | None, timeout: float, done: Done) -> None:
-        """Call ``done`` exactly once with the Result, possibly before returning."""
+        """Start a write. Call ``done`` exactly once with the Result, possibly before returning."""
         body = value.encode()
         head = f"POST /write/{_quoted(key)} HTTP/1.1\r\n{self._common}{_session(session)}"
         self._request(f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body, timeout, done)
 
     def start_read(self, key: str, session: str | None, timeout: float, done: Done) -> None:
-        """Like ``start_write``."""
+        """Start a read. ``done`` is called as in ``start_write``."""
         head = f"GET /read/{_quoted(key)} HTTP/1.1\r\n{self._common}{_session(session)}\r\n"
         self._request(head.encode(), timeout, done)
 

@@ -34,7 +34,7 @@ from .verify import Verifier
 
 
 def execute(arguments: argparse.Namespace) -> int:
-    """Raises SettingsError."""
+    """Run the subcommand and return its exit code. Raises SettingsError."""
     commands = {"run": _run, "verify": _verify, "report": _report, "canary": _canary}
     return commands[arguments.probe_command](arguments)
 
@@ -76,7 +76,7 @@ def _verify(arguments: argparse.Namespace) -> int:
         )
     acks, run_targets = _load(arguments.file)
     targets = check_targets(_targets(arguments) or run_targets)
-    if acks.layout is None:  # _load has refused such a file
+    if acks.layout is None:  # for the type checker: _load has already rejected a file without a run
         raise SettingsError(f"{arguments.file} contains no probe run")
     missing = {log.mode for log in acks.writers.values()} - {t.mode for t in targets}
     if missing:

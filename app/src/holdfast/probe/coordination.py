@@ -37,7 +37,7 @@ class Coordination:
         self._stopped = asyncio.Event()
 
     def stop(self) -> None:
-        """``run`` returns when the requests in flight have ended."""
+        """Make ``run`` return once the requests in flight have ended."""
         self._stopped.set()
 
     async def run(self) -> None:
@@ -57,9 +57,13 @@ class Coordination:
             await self._pause(PAUSE_SEC)
 
     async def _hold(self, holder: Client) -> None:
-        """The short lock may be free at the instant of the fault. This one is held then, and challenged throughout."""
+        """Take a long-lived lock through ``holder``, then keep trying to take it through a surviving zone.
+
+        This ensures that some lock is held at the instant of the fault, when the short-lived lock may be free.
+        """
         for attempt in itertools.count():
-            name = f"held{attempt}"  # a failed attempt may have taken its key
+            # Use a new key each time: an attempt that reported failure may still have taken the lock.
+            name = f"held{attempt}"
             if self._stopped.is_set() or await self._take(holder, name):
                 break
             await self._pause(PAUSE_SEC)
@@ -99,7 +103,7 @@ class Coordination:
     async def _send(
         self, client: Client, method: str, name: str, headers: dict[str, str], body: bytes = b""
     ) -> tuple[str, str | None, Response | None]:
-        """The outcome, the version that was written, and the response."""
+        """Send one request. Return (outcome, version written, response)."""
         try:
             response = await client.request(method, self._path + name, headers, body, self._timeout)
         except (Refused, NoResponse) as failure:
@@ -107,7 +111,7 @@ class Coordination:
         fields = parse(response.body)
         result = outcome(response.status, fields)
         if result == "not_supported" or (response.status == 404 and fields.get("reason") != "no_key"):
-            self.stop()  # format 1, or a release without /v1/kv
+            self.stop()  # the service uses data format 1, or its release has no /v1/kv
             return "not_supported", None, None
         return result, text(fields.get("version")), response
 

@@ -1,9 +1,9 @@
-"""What a run's lock and counter show. Pure.
+"""Checks a run's lock and counter records for double grants and lost increments. Pure.
 
 - *granted twice*: a grant that began while another client still held the lock by its own clock.
 - *lost increment*: acknowledged, but a later read saw less, or another acknowledged increment produced the same value.
-- *violation*: either of them within one region epoch, or a fencing token there that is not above all earlier ones.
-  Only an unplanned failover excuses the first two, and it raises the epoch.
+- *violation*: a double grant, a lost increment or a non-increasing fencing token within one region epoch.
+  Only an unplanned failover may cause a double grant or a lost increment, and a failover raises the epoch.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ TYPES = ("grant", "increment")
 
 
 def check(lines: Sequence[Line]) -> dict[str, int] | None:
-    """None if the run had no lock and counter."""
+    """Count grants, increments and anomalies. Return None if the run had no lock and counter."""
     if not lines:
         return None
     grants = sorted((line for line in lines if line["type"] == "grant"), key=lambda line: line["m1"])
@@ -44,7 +44,8 @@ def _lock(grants: Sequence[Line]) -> tuple[int, int]:
     twice = violations = 0
     locks: dict[str, dict[int, Line]] = {}
     for grant in grants:
-        if grant["until"] <= grant["m1"]:  # the lease had ended when the response arrived, so it was never held
+        # The lease expired before the response arrived, so the client never held the lock.
+        if grant["until"] <= grant["m1"]:
             continue
         epoch, last = epoch_of(grant["version"]), locks.setdefault(grant.get("lock", ""), {})
         twice += any(grant["m1"] < other["until"] for other in last.values())

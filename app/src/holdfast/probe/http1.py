@@ -13,7 +13,7 @@ class BadResponse(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Response:
-    """``headers`` have lower-case names. ``reusable``: the connection may carry another request."""
+    """A parsed response. ``headers`` have lower-case names. ``reusable``: the connection may carry another request."""
 
     status: int
     headers: dict[bytes, bytes]

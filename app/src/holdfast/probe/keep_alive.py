@@ -19,17 +19,22 @@ from .workload import Sink, Workload
 
 #: Writes per second, at most. During an outage each costs a TLS handshake.
 RATE = 5.0
-#: The response timeout, as a multiple of --timeout. A client that gave up on one slow response would reconnect, and so
-#: leave an edge on which a more patient application stays. It is also the least RTO after a silent power loss.
+#: The response timeout, as a multiple of --timeout. With a shorter one, this client would reconnect after one slow
+#: response, and escape an edge that real applications stay stuck on. After a silent power loss, the measured RTO is at
+#: least this timeout.
 RESPONSE_TIMEOUTS = 3
-#: Time to follow a failover, in the same unit. By default it covers a response timeout, a failed connect and the TTL.
+#: How long the probe waits at the end of a run for this client to recover, as a multiple of --timeout. By default it
+#: covers a response timeout, a failed connect and the DNS TTL.
 GRACE_TIMEOUTS = 6
 #: The response timeout of a client that has a fallback, as in holdfast_client.
 FAILOVER_RESPONSE_SEC = 5.0
 
 
 class KeepAliveClient(Client):
-    """The caller must wait for each request to end. ``connections`` counts those opened so far."""
+    """A client with a single connection.
+
+    The caller must wait for each request to end. ``connections`` counts the connections opened so far.
+    """
 
     def __init__(self, url: Url, access: Access, response_sec: float | None = None) -> None:
         super().__init__(url, access.token, access.tls)
@@ -64,7 +69,9 @@ class KeepAliveClient(Client):
 
 
 class KeepAliveWriter:
-    """``served_at``: when the latest completed write began (monotonic) if it was acknowledged, else 0.
+    """Writes to one target through a KeepAliveClient.
+
+    ``served_at`` is the monotonic start time of the latest completed write, or 0 if that write failed.
 
     The writer of a lost zone moves to the fallback URL at its first failure.
     """
@@ -89,7 +96,10 @@ class KeepAliveWriter:
         self._client.close()
 
     def due_write(self, _due: float, _late: bool) -> None:
-        """Time spent blocked is the service's outage, so it does not count as writes that the probe skipped."""
+        """Start a write, unless one is in flight.
+
+        A write skipped for that reason is not logged as unsent: the service caused the delay, not the probe.
+        """
         if not self._workload.in_flight:
             self._workload.due_write(time.monotonic(), late=False)
 

@@ -84,13 +84,16 @@ class Written:
 
 
 class Reader:
-    """Chooses what one reader reads: registers, new writes, any write, and (with tokens) the session's last write."""
+    """Chooses the keys that one reader reads.
+
+    It cycles through a register, a recent write, a random write, and the last write that had a session token.
+    """
 
     def __init__(self, written: list[Written], random: Random) -> None:
         self._written, self._random, self._count = written, random, 0
 
     def next(self) -> Choice | None:
-        """None: nothing has been acknowledged yet."""
+        """Choose the next key to read. Return None if no write has been acknowledged yet."""
         self._count += 1
         kind = self._count % 4
         source = self._random.choice(self._written)

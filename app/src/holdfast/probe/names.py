@@ -13,16 +13,16 @@ Lookup = Callable[[str, int], list[str]]
 
 
 def system_lookup(host: str, port: int) -> list[str]:
-    """Raises OSError (socket.gaierror) when the name cannot be resolved."""
+    """Look up ``host`` with the system resolver. Raises OSError (socket.gaierror) when the name cannot be resolved."""
     found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
     return list(dict.fromkeys(str(entry[4][0]) for entry in found))
 
 
 class Names:
-    """Addresses of one host. A slow resolver blocks only this object's own thread, which does not hold up the exit.
+    """Tracks one host name's addresses in a daemon thread, so that a slow resolver blocks neither the loop nor exit.
 
-    ``moved`` is called in the event loop when a lookup *succeeded* with other addresses. While lookups fail there are
-    no addresses for new connections; those that are open go on, as in any client.
+    ``moved`` is called in the event loop when a successful lookup returns different addresses. While lookups fail, no
+    new connection can be opened, but open ones continue, as in any client.
     """
 
     def __init__(self, host: str, port: int, moved: Callable[[], None], lookup: Lookup = system_lookup) -> None:
@@ -34,7 +34,7 @@ class Names:
         self._fixed = _is_address(host)
 
     def start(self) -> None:
-        """Must be called in the running event loop."""
+        """Start the lookups. Must be called in the running event loop."""
         if self._fixed:
             self._addresses = [self._host]
             self._known.set()
@@ -46,7 +46,10 @@ class Names:
         self._stop.set()
 
     async def addresses(self) -> list[str]:
-        """As of the last lookup, at most about a second old; waits for the first one. Empty: cannot be resolved."""
+        """Return the addresses from the latest lookup (at most about a second old), or [] if it failed.
+
+        Waits for the first lookup to finish.
+        """
         await self._known.wait()
         return self._addresses
 

@@ -43,8 +43,11 @@ class Target:
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """How targets are reached. ``timeout_sec`` bounds a request as a whole, connecting included. Without ``servers``
-    the system resolves names."""
+    """The settings for connecting to targets.
+
+    ``timeout_sec`` limits a whole request, including the connect. ``servers`` are DNS servers; if there are none, the
+    system resolver is used.
+    """
 
     token: str | None
     tls: ssl.SSLContext | None
@@ -58,8 +61,11 @@ class Access:
 
 @dataclass(frozen=True, slots=True)
 class RunOptions:
-    """``rate`` and ``read_rate`` are per second and target; ``duration_sec`` 0 is until a signal; ``realtime``: ask for
-    real-time priority."""
+    """The options of `holdfast probe run`.
+
+    ``rate`` and ``read_rate`` are requests per second for each target. A ``duration_sec`` of 0 runs until a signal
+    arrives. ``realtime`` requests real-time scheduling.
+    """
 
     targets: tuple[Target, ...]
     access: Access
@@ -83,13 +89,13 @@ class RunOptions:
 
 
 def parse_fallback(text: str) -> Target:
-    """``mode=url``."""
+    """Parse a --fallback argument: ``mode=url``."""
     mode, _, url = text.partition("=")
     return checked("fallback", mode, url, f"--fallback {text!r}")
 
 
 def parse_target(text: str, default_mode: str) -> Target:
-    """``zone=url`` or ``zone/mode=url``."""
+    """Parse a --target argument: ``zone=url`` or ``zone/mode=url``."""
     name, equals, url = text.partition("=")
     zone, _, mode = name.partition("/")
     if not equals:
@@ -98,7 +104,7 @@ def parse_target(text: str, default_mode: str) -> Target:
 
 
 def read_targets(path: Path) -> list[Target]:
-    """A JSON list of ``{"zone", "mode", "url"}``."""
+    """Read the --targets file: a JSON list of ``{"zone", "mode", "url"}``."""
     where = f"--targets {path}"
     try:
         listed: Any = json.loads(read_given(path))

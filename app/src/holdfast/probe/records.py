@@ -1,4 +1,4 @@
-"""The probe's file: JSON lines, and the keys and values of its writes. Pure: no I/O, clocks are arguments.
+"""Defines the probe's JSON-lines log, and the keys and values that it writes. Pure: no I/O, no clock.
 
 Line types: ``run`` (first), ``request``, ``grant``, ``increment``, ``stall``, ``end`` (last of a run that was not
 killed), and from ``verify``: ``verify``, ``final``, ``verify_end``. docs/internals.md has the fields.
@@ -27,7 +27,7 @@ NOT_FOUND = "not_found"
 UNSENT = "unsent"
 NO_ANSWER = "no_answer"
 REFUSED_CONNECTION = "refused_connection"
-#: A write with such an outcome may or may not have happened. 5xx without a code are of this kind too.
+#: A write with one of these outcomes may or may not have happened. The same goes for a 5xx without an error code.
 INDEFINITE = frozenset({NO_ANSWER, "outcome_unknown", "internal"})
 
 #: Values of ``seen`` for a missing key, and for a value that this run never wrote to the key.
@@ -50,7 +50,7 @@ def is_register(seq: int) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """Which key a writer's sequence number goes to. The same arguments give the same keys: nothing has to be stored."""
+    """Maps a writer's sequence numbers to keys and values. The mapping is deterministic, so it need not be stored."""
 
     prefix: str
     run: str
@@ -100,7 +100,7 @@ def _to_the_second(seconds: int) -> str:
 
 
 def parse_time(text: str) -> float:
-    """Inverse of ``stamp``; also any ISO 8601 time with a zone, and plain seconds. Raises ValueError."""
+    """Parse a ``stamp``, any other ISO 8601 time with a zone, or Unix seconds. Raises ValueError."""
     try:
         seconds = float(text)
     except ValueError:

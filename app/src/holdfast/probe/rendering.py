@@ -6,7 +6,7 @@ from typing import Any
 
 
 def render(result: dict[str, Any]) -> str:
-    """Text of a ``Report.result``."""
+    """Format the output of ``Report.result`` as text."""
     lines = [
         f"run {result['run']}: {result['start']} to {result['end']} ({result['seconds']} s), ended: {result['ended']}",
         f"fault: {result['fault_at'] or 'not given (no RTO and RPO; --fault-at)'}; "

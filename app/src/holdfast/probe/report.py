@@ -6,13 +6,13 @@ first record, so a clock step during the run has no effect.
 - *accepted*: a write answered ``ok``; a read answered ``ok`` or ``not_found``.
 - *availability*: accepted / offered. Unsent requests were not offered; their number is reported.
 - *RTO*: the longest time without a surviving acknowledged write, from the fault on; the first such gap begins at the
-  fault itself. *Surviving*: ``verify`` found it present. Superseded writes prove nothing about themselves and are not
-  counted, so the resolution is about two intervals of the writers. Without ``verify`` there is no RTO.
+  fault itself. *Surviving*: ``verify`` found it present. Overwritten writes cannot be verified and are not
+  counted, so the resolution is about two write intervals. Without ``verify`` there is no RTO.
   *Recovered*: the last surviving write lies within a timeout and five intervals of the run's last write.
 - *RPO*: the age, at the fault, of the oldest write that was acknowledged before the fault and is lost. 0 if none is.
-  Writes acknowledged after the fault and lost are counted apart. Never-read writes make the RPO a lower bound.
+  Writes acknowledged after the fault and lost are counted separately. Unverified writes make the RPO a lower bound.
 - *loss window*: from the oldest lost write to the fault or the newest lost write, whichever is later.
-- *gaps* end with the run's last write; ``open`` says that one was still going on then: it is a lower bound.
+- *gaps* end with the run's last write; an ``open`` gap had not closed by then, so its length is a lower bound.
 - *outcome unknown*: writes that may or may not have happened; they are neither accepted nor lost.
 - *stalls*: times in which the probe itself did not run. Requests that failed while it stalled are counted, because
   their failure may be the probe's own.
@@ -39,7 +39,7 @@ class NoRun(Exception):
 
 @dataclass(slots=True)
 class _Operation:
-    """One mode and operation."""
+    """Request statistics for one operation in one mode."""
 
     seconds: PerSecond = field(default_factory=PerSecond)
     latency: Latencies = field(default_factory=Latencies)
@@ -48,7 +48,10 @@ class _Operation:
 
 
 class Report:
-    """Feed every record (None for a damaged line) in the file's order, then ask for ``result``."""
+    """Computes a run's results.
+
+    Call ``add`` for every record in file order (None for a damaged line), then call ``result``.
+    """
 
     def __init__(self) -> None:
         self._acks = Acks()
@@ -151,12 +154,12 @@ class Report:
 
     @property
     def patience(self) -> float:
-        """The longest gap that a healthy service may leave between the last surviving write and the end."""
+        """The service counts as recovered if its last surviving write is within this many seconds of the run's end."""
         run = self._run or {}
         return float(run["timeout"]) + 5 / float(run["rate"])
 
     def result(self, fault_at: float | None = None) -> dict[str, Any]:
-        """Everything as JSON. ``fault_at``: wall clock, seconds since 1970. Raises NoRun."""
+        """Return the whole report as a JSON object. ``fault_at`` is the Unix time of the fault. Raises NoRun."""
         if self._run is None:
             raise NoRun("not a probe log: give the file written by `holdfast probe run`")
         offset = parse_time(self._run["start"]) - self.began
@@ -220,7 +223,7 @@ class Report:
         }
 
     def _recovery(self, logs: dict[str, WriterLog], fault: float | None, offset: float) -> dict[str, Any]:
-        """Acknowledged writes by state, RTO, RPO."""
+        """Count the acknowledged writes by final state, and compute the RTO and RPO."""
         states = dict.fromkeys(STATES, 0)
         surviving: list[float] = []
         lost: list[float] = []

@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-#: Per server, for the A and AAAA queries together.
+#: The timeout per server, for the A and AAAA queries together.
 TIMEOUT_SEC = 1.0
 _A, _AAAA, _IN = 1, 28, 1
 _RESPONSE, _TRUNCATED, _CODE, _NO_SUCH_NAME = 0x8000, 0x0200, 0x000F, 3
@@ -30,7 +30,7 @@ class NameServer:
 
     @staticmethod
     def parse(text: str) -> NameServer:
-        """``192.0.2.1``, ``192.0.2.1:5353``, ``2001:db8::1`` or ``[2001:db8::1]:5353``. Raises ValueError."""
+        """Parse ``192.0.2.1``, ``192.0.2.1:5353``, ``2001:db8::1`` or ``[2001:db8::1]:5353``. Raises ValueError."""
         address, port = text, "53"
         if text.startswith("["):
             address, _, rest = text[1:].partition("]")
@@ -54,7 +54,7 @@ class Resolver:
         self._cache: dict[str, tuple[float, list[str]]] = {}
 
     def __call__(self, host: str, _port: int) -> list[str]:
-        """Raises OSError when no server has an address for the name."""
+        """Return the addresses of ``host``. Raises OSError when no server has an address for the name."""
         until, addresses = self._cache.get(host, (0.0, []))
         if addresses and self._clock() < until:
             return addresses
@@ -115,7 +115,7 @@ def query(number: int, host: str, kind: int) -> bytes:
 
 
 def reply(packet: bytes, kind: int) -> list[tuple[str, int]]:
-    """(address, TTL) of each record of that kind; none for a name that does not exist. Raises BadReply."""
+    """Parse a DNS response into (address, TTL) for each record of type ``kind``; [] for NXDOMAIN. Raises BadReply."""
     try:
         _number, flags, questions, answers = struct.unpack_from(">4H", packet)
         if not flags & _RESPONSE or flags & _TRUNCATED:

@@ -1,4 +1,4 @@
-"""`holdfast probe run`: paced writers and readers against the targets; one line for every request."""
+"""`holdfast probe run`: writes to and reads from the targets at a fixed rate, and logs one line per request."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ class Probe:
         return Coordination(self._client(options.survivors("cp")[0].url), prefix, self._timeout, log, *lost)
 
     def _streams(self, workloads: list[Workload]) -> list[Stream]:
-        """Targets are spread over the interval, and reads lie between writes, so that load is even."""
+        """Build the request streams. To keep the load even, stagger the targets and put reads between writes."""
         options, streams = self._options, []
         first = time.monotonic() + 0.05
         for number, workload in enumerate(workloads):
@@ -166,7 +166,7 @@ class Probe:
         )
 
     def _stop_once_served(self, schedule: Schedule, since: float) -> None:
-        """All clients continue until each keep-alive client has a new write acknowledged, or the grace period ends."""
+        """Stop the run once each keep-alive client has had a new write acknowledged, or when the grace period ends."""
         served = all(writer.served_at >= since for writer in self._keep_alive)
         if served or time.monotonic() >= since + keep_alive.GRACE_TIMEOUTS * self._timeout:
             self._interrupted(schedule, signal.SIGUSR1)

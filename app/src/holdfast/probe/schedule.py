@@ -32,12 +32,15 @@ def request_realtime() -> str:
 
 @dataclass(frozen=True, slots=True)
 class Stream:
-    """One paced sequence. Request i (from 0) is due at ``first + i / rate``; ``count`` None never ends."""
+    """A sequence of requests at a fixed rate.
+
+    Request i (from 0) is due at ``first + i / rate``. If ``count`` is None, the sequence never ends.
+    """
 
     first: float
     rate: float
     count: int | None
-    start: Callable[[float, bool], None]  # (due, late)
+    start: Callable[[float, bool], None]  # called with the due time, and whether the request is late
 
     def due(self, index: int) -> float:
         return self.first + index / self.rate
@@ -57,7 +60,7 @@ class Schedule:
         self._done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
     async def run(self) -> None:
-        """Until the streams have ended or ``stop`` is called."""
+        """Start requests until the streams have ended or ``stop`` is called."""
         self._start_due()
         await self._done
 

@@ -41,7 +41,7 @@ class PerSecond:
 
 @dataclass(slots=True)
 class Latencies:
-    """Milliseconds in logarithmic buckets of 1 %: percentiles are right within 1 %, the maximum exactly."""
+    """A histogram of milliseconds, with buckets 1 % wide. Percentiles are accurate to 1 %; the maximum is exact."""
 
     buckets: dict[int, int] = field(default_factory=dict)
     count: int = 0
@@ -77,7 +77,10 @@ class Latencies:
 
 @dataclass(frozen=True, slots=True)
 class Gap:
-    """Monotonic seconds. ``open``: it lasted until the end of the run, so it is a lower bound."""
+    """A period without events, in monotonic seconds.
+
+    ``open`` means that it lasted until the end of the run, so its length is a lower bound.
+    """
 
     start: float
     end: float
@@ -118,7 +121,7 @@ class Intervals:
         self.ends.append(end)
 
     def merged(self) -> list[tuple[float, float]]:
-        """Sorted, without overlaps."""
+        """Return the intervals in order, with overlapping ones merged."""
         result: list[tuple[float, float]] = []
         for start, end in sorted(zip(self.starts, self.ends, strict=True)):
             if result and start <= result[-1][1]:

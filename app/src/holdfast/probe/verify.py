@@ -102,7 +102,7 @@ class Verifier:
         number: int,
         until: float,
     ) -> list[Key]:
-        """Returns the keys to be read again."""
+        """Read each key once, log the keys whose state is final, and return those to read again."""
         again: list[Key] = []
         late = number >= self._rounds
         over = late and time.monotonic() >= until
@@ -147,7 +147,7 @@ class Verifier:
                 return
 
     def _proves_loss(self, key: Key, answered: set[str]) -> bool:
-        """Whether these targets are enough to say that something is lost."""
+        """Whether responses from the targets in ``answered`` suffice to declare a write lost: one in CP, all in AP."""
         mode = self._acks.writers[key.writer].mode
         candidates = sum(t.mode == mode for t in self._targets)
         return len(answered) >= (1 if mode == "cp" else candidates) and candidates > 0

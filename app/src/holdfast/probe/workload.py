@@ -13,7 +13,8 @@ from .options import RunOptions, Target
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION, UNSENT, Layout, stamp
 from .responses import outcome, parse, seen_fields, text
 
-#: Lower bound of the per-target concurrency limit. The limit exceeds rate * timeout, which a hung service holds open.
+#: The minimum for each target's limit on requests in flight. The limit also exceeds rate * timeout, the number of
+#: requests that a hung service would keep open.
 MIN_IN_FLIGHT = 64
 
 
@@ -35,7 +36,10 @@ class Workload:
         sink: Sink,
         client: Client,
     ) -> None:
-        """``written``: by writer, the writes that the reader chooses from, including this target's own."""
+        """``written`` maps writers, including this target's, to their acknowledged writes.
+
+        The reader picks from these.
+        """
         self._target, self._layout, self._sink = target, layout, sink
         self._value_bytes = options.value_bytes
         self._timeout = options.access.timeout_sec

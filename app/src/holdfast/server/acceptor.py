@@ -16,7 +16,7 @@ from gevent.hub import RawGreenlet
 
 from ..telemetry import logs
 
-#: Idle greenlets that are kept for reuse.
+#: The maximum number of idle greenlets to keep for reuse.
 SPARE = 64
 #: Seconds to wait after accept() has failed, for example for lack of file descriptors.
 RETRY_SEC = 0.1
@@ -50,7 +50,7 @@ class Acceptor:
             self._readable.start(self._accept)
 
     def _accept(self) -> None:
-        """Runs in the hub. Each connection runs until it first waits."""
+        """Accept a batch of connections. Runs in gevent's hub, and switches to each handler until it first blocks."""
         for _ in range(self._batch):
             if self._open >= self._limit:
                 self._readable.stop()

@@ -94,7 +94,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
     @app.post("/circuit-breaker/<node>", **options)
     def force_breaker(node: str) -> ResponseReturnValue:
         actor = auth.require(g.token, "admin")
-        auth.require_prefix(actor, "")  # a breaker affects every key
+        auth.require_prefix(actor, "")  # require a token without prefix limits: a breaker affects every key
         state, seconds = breakers.parse(request.get_json(force=True, silent=True))
         shown = runtime.breakers.force(node, state, seconds, actor.name, client_address())
         return {"mode": runtime.settings.mode, "zone": runtime.settings.zone, "node": node, **shown}

@@ -52,7 +52,7 @@ def require(token: Token | None, role: str) -> Token:
 
 
 def require_prefix(token: Token, key: str) -> None:
-    """Raises Forbidden unless the token covers every key that starts with ``key``. "" asks for the whole store."""
+    """Raise Forbidden unless the token covers every key that starts with ``key``. Pass "" to require all keys."""
     if token.prefixes is not None and not key.startswith(token.prefixes):
         allowed = " or ".join(f"'{prefix}'" for prefix in token.prefixes)
         raise Forbidden(f"this token is limited to keys that start with {allowed}").because(PREFIX)

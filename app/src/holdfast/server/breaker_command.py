@@ -28,7 +28,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def execute(arguments: argparse.Namespace) -> int:
-    """Prints the breaker as it is now. Exit codes: 0 done, 2 usage, 3 refused or no answer."""
+    """Send the override and print the breaker's new state. Exit codes: 0 done, 2 usage, 3 refused or no answer."""
     url = urllib.parse.urlsplit(arguments.url)
     if url.scheme not in ("http", "https") or not url.hostname:
         raise SettingsError(f"--url is {arguments.url!r}: expected http://host:port")

@@ -19,7 +19,7 @@ from ..nodes.pool import Nodes
 from ..telemetry.logs import LOG, event
 from .shared_state import NEVER_FORCED, Force, SharedState
 
-#: An unchanged view is published again after this time, for its call counts and as a sign of life.
+#: How often a worker republishes unchanged breaker states, to update its call counts and show that it is alive.
 PUBLISH_SEC = 1.0
 MAX_SECONDS = 3600
 AUTO = "AUTO"
@@ -27,7 +27,7 @@ STATES = (State.OPEN.name, State.CLOSED.name, AUTO)
 
 
 def parse(body: Any) -> tuple[str, int]:
-    """(state, seconds) of a request's JSON; seconds is 0 for AUTO. Raises BadRequest."""
+    """Parse an override request's JSON body into (state, seconds). Seconds is 0 for AUTO. Raises BadRequest."""
     if not isinstance(body, dict):
         raise BadRequest('send a JSON object such as {"state": "OPEN", "seconds": 300}')
     unknown = sorted(set(map(str, body)) - {"state", "seconds"})
@@ -44,7 +44,9 @@ def parse(body: Any) -> tuple[str, int]:
 
 
 class BreakerAdmin:
-    """The monitor calls ``tick``, which never raises. ``audit`` takes an event name and fields.
+    """Applies overrides to this worker's breakers, and shares their states with the other workers.
+
+    The thread that monitors the nodes calls ``tick``, which never raises. ``audit`` takes an event name and fields.
 
     ``on_publish`` is called whenever this worker publishes its view. ``alone``: this is the only worker.
     """
@@ -94,7 +96,7 @@ class BreakerAdmin:
                 self._publish(now)
             self._failed = False
         except Exception as error:
-            # The monitor must survive, or no breaker would ever close again.
+            # Do not raise: if the thread that monitors the nodes died, no breaker would ever close again.
             if not self._failed:
                 LOG.error("BREAKER_BOARD_ERROR", exc_info=error)
             self._failed = True

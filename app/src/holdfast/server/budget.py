@@ -1,8 +1,8 @@
-"""Bounds the memory that a worker spends on large values. For greenlets: nothing here is locked.
+"""Limits the memory that a worker spends on large values. Takes no locks, so use it only from greenlets.
 
-There are two budgets. ``transfers`` covers bodies that clients are sending or receiving, which takes as long as they
-like; ``work`` covers the copies made while nodes are asked, which ends within NETWORK_TIMEOUT_SEC. Nobody waits for
-``transfers`` while holding ``work``, so slow clients cannot hold up the work on the nodes.
+There are two budgets. ``transfers`` covers bodies that clients are sending or receiving, at the client's pace. ``work``
+covers the copies made during calls to the nodes, which end within NETWORK_TIMEOUT_SEC. No request waits for
+``transfers`` while holding ``work``, so slow clients cannot hold up calls to the nodes.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Generic, TypeVar
 
-#: Bodies up to this size are not counted: the limits on connections and on operations at once bound their sum.
+#: Bodies up to this size are not counted: the limits on connections and concurrent operations bound their total.
 SMALL_BYTES = 16_384
 #: The share of the memory limit that each of the two budgets gets.
 SHARE = 1 / 6
 DEFAULT_LIMIT_BYTES = 256 * 1024 * 1024
-#: Where a container sees its own limit, with cgroup v2 and v1.
+#: The files that hold a container's memory limit, in cgroup v2 and v1.
 _LIMIT_FILES = ("memory.max", "memory/memory.limit_in_bytes")
 
 Holder = TypeVar("Holder")
@@ -35,9 +35,12 @@ def container_limit(cgroup: Path = Path("/sys/fs/cgroup")) -> int:
 
 
 class Budget(Generic[Holder]):
-    """Bytes by holder. A holder must leave as much free as it takes, so smaller ones still find room when large ones
-    do not; one that is alone gets any size. When there is no room, ``evict`` is called for each holder, and returns
-    True if it has ended that one's use of the memory."""
+    """A memory budget that tracks how many bytes each holder has reserved.
+
+    A reservation must leave as much free as it takes, so that small ones still fit when large ones do not. A sole
+    holder may reserve any size. When there is no room, ``evict`` is called for each other holder, and returns True if
+    it made that holder give up its memory.
+    """
 
     def __init__(self, limit: int, evict: Callable[[Holder], bool] = lambda _holder: False) -> None:
         self.limit, self.used, self._evict = limit, 0, evict

@@ -21,9 +21,9 @@ STALL_SEC = 2.0
 
 
 class Connection:
-    """Stands in for the socket, for gunicorn too. Times are monotonic seconds.
+    """A socket wrapper, used by both the fast path and gunicorn. Times are monotonic seconds.
 
-    ``until``: when the worker's sweep cuts it off. ``idle``: it is between two requests. ``waiting``: the server is
+    ``until``: when the worker will disconnect it. ``idle``: it is between two requests. ``waiting``: the server is
     waiting for this client, which last made progress at ``progressed``.
 
     It owns a non-blocking ``descriptor``. Most requests have arrived when they are accepted, and their response fits
@@ -46,7 +46,8 @@ class Connection:
         return self._socket
 
     def close(self) -> None:
-        descriptor, self._descriptor = self._descriptor, -1  # the kernel reuses the number
+        # Forget the descriptor, because the kernel will reuse its number.
+        descriptor, self._descriptor = self._descriptor, -1
         if self._socket is not None:
             self._socket.close()
         elif descriptor >= 0:

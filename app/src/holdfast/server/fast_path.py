@@ -36,7 +36,10 @@ _NOT_SIMPLE = frozenset(
 
 @dataclass(slots=True)
 class Head:
-    """``headers`` by lower-case name. ``size`` in bytes of the head, ``length`` of the body that follows it."""
+    """A parsed request line and headers.
+
+    ``headers`` is keyed by lower-case name. ``size`` is the size of the head and ``length`` that of the body, in bytes.
+    """
 
     method: str
     target: str

@@ -28,7 +28,7 @@ _LIMIT = re.compile(r"[0-9]{1,3}")
 
 
 class ListQuery(NamedTuple):
-    """A page of a listing. ``after``: the last key of the previous page, or "" for the first page."""
+    """The parameters of a list request. ``after``: the last key of the previous page, or "" for the first page."""
 
     prefix: str
     after: str
@@ -90,7 +90,7 @@ def etags(name: str, text: str | None) -> list[str] | None:
 
 
 def condition(if_match: str | None, if_none_match: str | None) -> Condition:
-    """The condition of a write that has one of these headers."""
+    """Parse a write's If-Match or If-None-Match header into a Condition. Exactly one must be given."""
     if if_match is None:
         if if_none_match != "*":
             raise BadRequest("on a write, If-None-Match must be *; use If-Match to require a version")

@@ -21,7 +21,7 @@ class Logger(GunicornLogger):  # type: ignore[misc]
         self.access_log.disabled = True
 
     def reopen_files(self) -> None:
-        """There are no files."""
+        """Do nothing: this logger has no log files to reopen."""
 
 
 class Master(Arbiter):  # type: ignore[misc]

@@ -1,4 +1,4 @@
-"""GET /openapi.json: the contract, machine-readable. A test keeps it equal to the routes and the error table."""
+"""Builds the document for GET /openapi.json. A test checks that it matches the routes and the error table."""
 
 from __future__ import annotations
 
@@ -134,7 +134,7 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
 
 
 def _tfstate_paths(common: tuple[str, ...]) -> dict[str, Any]:
-    """OpenAPI 3.1 has no LOCK or UNLOCK, so those methods are extensions."""
+    """Describe /v1/tfstate. OpenAPI 3.1 has no LOCK or UNLOCK, so those methods are extensions."""
     text = {"type": "string"}
     state = {"application/json": {"schema": _object({"lineage": text})}}
     lock = {"application/json": {"schema": _object(dict.fromkeys(LOCK_FIELDS, text), ["ID"])}}

@@ -67,7 +67,7 @@ _EVENTS = {"cp": "CP", "ap": "AP"}
 
 
 def route(method: str, segments: list[str]) -> tuple[str, bool, list[str]]:
-    """The first fields of a Request, from all segments of a path below /read, /write or /v1."""
+    """Return a Request's (operation, v1, segments) for a path that starts with /read, /write or /v1."""
     if segments[0] == "v1" and segments[1] == "tfstate":
         return tfstate.METHODS[method], True, segments[2:]
     operation = _OPERATIONS[method, segments[0]]
@@ -132,7 +132,7 @@ class Operations:
         share = int((settings.memory_limit_bytes or container_limit()) * SHARE / settings.workers)
         self.transfers: Budget[Connection] = Budget(share, Connection.cut_if_stalled)
         self._work: Budget[_Context] = Budget(share)
-        # A value is held as text and as bytes, and twice for each node that it is sent to or comes from.
+        # Copies of a value in memory: one as text, one as bytes, and two for each node that sends or receives it.
         self._copies = 2 + 2 * (len(settings.nodes) if settings.mode == "cp" else 1)
         runtime.metrics.per_label(
             "budget",
@@ -146,7 +146,7 @@ class Operations:
         )
 
     def answer(self, request: Request) -> Response:
-        """Never raises: every error becomes a documented error response."""
+        """Serve, count and audit one request. Never raises: every error becomes a documented error response."""
         started = time.perf_counter()
         if self._output is not None and not self._output.ready(self._wait):
             return self._unaudited(request, started)
@@ -217,7 +217,8 @@ class Operations:
         self._require_format_2("the state backend")
 
         def reserve(size: int) -> None:
-            deadline = time.monotonic() + (0 if context.needs else self._wait)  # no waiting while it holds ``work``
+            # A request must not wait for the ``transfers`` budget while it holds part of the ``work`` budget.
+            deadline = time.monotonic() + (0 if context.needs else self._wait)
             if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, deadline):
                 raise _overloaded()
 
@@ -225,7 +226,7 @@ class Operations:
         change = None
         if request.operation != "read":
             context.operation, change = state.receive()
-            self._require_lease(context)  # an upload can outlast a lease
+            self._require_lease(context)  # check again: the lease may have expired during the upload
 
         def execute() -> Response:
             with self._slots:
@@ -237,9 +238,13 @@ class Operations:
         return self._when_room(context, execute)
 
     def _region_closed(self) -> bool:
-        """If so, skip rate limiting: retries during a switchover would use up the limit before the region opens."""
+        """Whether this region is refusing requests, for example because it is fenced or the lease has expired.
+
+        Rate limiting is then skipped: retries during a switchover would use up the limit before the region opens.
+        """
         runtime = self._runtime
-        if runtime.nodes.guards.withheld() and (runtime.cp or runtime.need_ap()).not_ready():  # AP needs only one node
+        # Check readiness too, because AP can still serve if a single node is usable.
+        if runtime.nodes.guards.withheld() and (runtime.cp or runtime.need_ap()).not_ready():
             return True
         return runtime.lease_expired()
 
@@ -249,10 +254,13 @@ class Operations:
         context.leased = True
 
     def _read_within_budget(self, request: Request, context: _Context, read: Callable[[Admit], Response]) -> Response:
-        """A value's size is known only once it has been read. If there is no room for it, it is dropped, and read again
-        when there is."""
+        """Run ``read`` within the memory budgets.
+
+        A value's size is known only once it has been read. If it does not fit, drop it, wait for memory and read it
+        again.
+        """
         deadline = time.monotonic() + self._wait
-        for _attempt in range(3):  # once for each budget, and once with both
+        for _attempt in range(3):  # each of the two budgets may force one retry
             try:
                 with self._slots:
                     response = read(partial(self._admit, context))
@@ -271,7 +279,10 @@ class Operations:
         raise _overloaded()
 
     def _admit(self, context: _Context, size: int) -> bool:
-        """Called by a node's link, perhaps after the request has ended."""
+        """Reserve memory in the ``work`` budget for a value of ``size`` bytes, and return whether it fits.
+
+        The connection to a node calls this, possibly after the request has ended.
+        """
         if size <= SMALL_BYTES:
             return True
         context.needs = max(context.needs, size * self._copies)
@@ -327,7 +338,10 @@ class Operations:
         return self._when_room(context, partial(self._write, request, context, key, value, ttl_ms, condition))
 
     def _when_room(self, context: _Context, execute: Callable[[], Response]) -> Response:
-        """Retry ``execute`` once memory is available. It must not have written anything if it raises NoRoom."""
+        """Run ``execute``, and if it raises NoRoom, wait for memory and retry.
+
+        ``execute`` must not have written anything when it raises NoRoom.
+        """
         deadline = time.monotonic() + self._wait
         for _attempt in range(2):
             with suppress(NoRoom):
@@ -345,7 +359,7 @@ class Operations:
         ttl_ms: int | None = None,
         condition: Condition | None = None,
     ) -> Response:
-        """Write or (None) delete, in the instance's mode."""
+        """Write ``value`` in the instance's mode, or delete the key if ``value`` is None."""
         cp, headers = self._runtime.cp, default_headers()
         done: CpAnswer | ApWritten
         with self._slots:
@@ -390,7 +404,7 @@ class Operations:
         return key
 
     def _value(self, request: Request, context: _Context) -> bytes | None:
-        """None for a delete."""
+        """Return the value to write, from the body or the path. Return None for a delete."""
         body = self._body(request)
         if request.operation == "delete":
             if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
@@ -414,7 +428,7 @@ class Operations:
         """The whole body. A body that was cut off on its way is refused, never stored."""
         if request.length is not None and request.length > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
-        # A chunked body counts as the largest value once it has proved not to be small.
+        # A chunked body's size is unknown. Once it exceeds SMALL_BYTES, reserve memory for the largest allowed value.
         body = request.receive(min(SMALL_BYTES, self._max) + 1) if request.length is None else b""
         size = request.length if request.length is not None else self._max if len(body) > SMALL_BYTES else 0
         if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, time.monotonic() + self._wait):

@@ -115,7 +115,10 @@ class LimitCounts:
         return self._shared
 
     def add(self, name: str, length: int, amount: int = 1) -> int:
-        """Count ``amount`` under ``name`` in its window of ``length`` seconds; the total known now. Never blocks."""
+        """Add ``amount`` to the counter ``name``, and return its total as far as this process knows it.
+
+        ``length`` is the counter's window in seconds. Never blocks.
+        """
         now = time.monotonic()
         with self._lock:
             count = self._counts.get(name)
@@ -136,7 +139,7 @@ class LimitCounts:
             return time.time() + (max(0.0, count.until - time.monotonic()) if count is not None else 0.0)
 
     def sync(self) -> bool:
-        """One exchange with the nodes. True if every counter that had changed was shared."""
+        """Send the changed counters to the nodes and fetch the other processes' counts. Return whether all synced."""
         with self._lock:
             dirty, self._dirty = self._dirty, {}
         usable = self._usable()

@@ -5,7 +5,7 @@ The ``limits`` library parses the settings and names the counters. ``rate_counts
 blocking a request. CP and AP are counted separately.
 
 Once a token's limit is used up, its requests with If-Match draw on a reserve of half that limit. A lock's holder sends
-those and its waiters do not, so no number of waiters can keep it from renewing or releasing.
+If-Match and its waiters do not, so waiters can never keep the holder from renewing or releasing the lock.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class Check:
         }
 
     def __call__(self, token: Token | None, address: str, may_use_reserve: bool = False) -> None:
-        """Raises RateLimited, with the seconds until the request could be admitted."""
+        """Count one request. If it is over the limit, raise RateLimited with the seconds until it could be admitted."""
         if token is None:
             limits = _limits(self._default, f"address:{network_of(address)}")
         else:
@@ -84,5 +84,5 @@ def _limits(items: tuple[RateLimitItem, ...], who: str) -> Limits:
 
 
 def _parse(text: str) -> tuple[RateLimitItem, ...]:
-    """The shortest window first; none for ``unlimited``."""
+    """Parse a rate limit setting into its limits, shortest window first. Return () for ``unlimited``."""
     return () if text == UNLIMITED else tuple(sorted(parse_many(text)))

@@ -1,4 +1,4 @@
-"""GET /health and /health/live, for the fast path and for Flask. Edges and name servers ask each second."""
+"""GET /health and /health/live, for the fast path and for Flask. Edges and name servers poll every second."""
 
 from __future__ import annotations
 

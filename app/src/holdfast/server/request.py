@@ -1,4 +1,4 @@
-"""A request for stored data, as the fast path and Flask both hand it over."""
+"""The request object that both the fast path and Flask pass to ``Operations``."""
 
 from __future__ import annotations
 
@@ -11,11 +11,16 @@ from .connection import Connection
 
 @dataclass(slots=True)
 class Request:
-    """``v1``: for /v1/kv or /v1/tfstate. ``segments``: the still-encoded path after that, /read or /write.
+    """A request for stored data.
 
-    ``address``: what the trusted proxies saw. ``length`` is the declared size of the body, None if it is chunked;
-    ``body(n)`` reads at most n bytes of it. ``target``: as it was sent, with its query string. ``header`` takes a
-    lower-case name. ``state_method``: the HTTP method for /v1/tfstate, otherwise empty.
+    - ``v1``: whether the route is /v1/kv or /v1/tfstate, rather than /read or /write.
+    - ``segments``: the path segments after the route, still percent-encoded.
+    - ``address``: the client address that the trusted proxies saw.
+    - ``header(name)`` looks up a header by its lower-case name.
+    - ``length``: the declared size of the body, or None if it is chunked.
+    - ``body(n)`` reads at most n bytes of the body.
+    - ``target``: the path and query string as they were sent.
+    - ``state_method``: the HTTP method for /v1/tfstate, otherwise empty.
     """
 
     operation: str
@@ -32,5 +37,5 @@ class Request:
     def receive(self, most: int) -> bytes:
         try:
             return self.body(most)
-        except Exception as problem:  # whatever kind of error this server's reader has for broken chunks
+        except Exception as problem:  # the exception type for a malformed chunk depends on the HTTP server
             raise BadRequest("the body could not be read") from problem

@@ -44,7 +44,7 @@ class Found:
 
 
 def as_json(mode: str, key: str, found: Found) -> Response:
-    """For /read. Raises NotFound, NotText."""
+    """Build the JSON response of /read. Raises NotFound, NotText."""
     if found.value is None:
         raise _not_found(found)
     try:
@@ -56,7 +56,10 @@ def as_json(mode: str, key: str, found: Found) -> Response:
 
 
 def as_bytes(found: Found, if_match: list[str] | None, if_none_match: list[str] | None) -> Response:
-    """For /v1/kv/<key>, with the conditions evaluated as RFC 9110 says. Raises NotFound, PreconditionFailed."""
+    """Build the response of GET /v1/kv/<key>, evaluating the conditional headers according to RFC 9110.
+
+    Raises NotFound, PreconditionFailed.
+    """
     headers = [(_FRESHNESS[name], _text(value)) for name, value in found.freshness.items() if value is not None]
     if found.value is None:
         missing = _not_found(found).because(NO_KEY)

@@ -26,7 +26,7 @@ from .shared_state import SharedState, make_directory
 
 
 class Runtime:
-    """Exactly one of ``cp`` and ``ap`` is set, by the mode.
+    """The components of one worker. Exactly one of ``cp`` and ``ap`` is set, depending on the mode.
 
     ``shared_directory`` is shared by an instance's workers, or None for a single process. It is created at each start,
     on tmpfs if available, and removed at exit. prometheus_client owns its ``metrics`` subdirectory. Workers are

@@ -46,7 +46,7 @@ def shared_directory() -> Path:
 
 @dataclass(frozen=True, slots=True)
 class Force:
-    """``state``: OPEN or CLOSED. ``until``: wall clock, seconds; the workers share one clock."""
+    """A breaker override. ``state`` is OPEN or CLOSED. ``until`` is a Unix time, which all workers agree on."""
 
     state: str
     until: float
@@ -54,7 +54,10 @@ class Force:
 
 
 class SharedState:
-    """Only the directory's owner may write there, so what is read was written by a worker. Thread-safe."""
+    """Reads and writes the files that the workers share.
+
+    Thread-safe. Their contents are trusted, because only the directory's owner can write to it.
+    """
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
@@ -68,7 +71,7 @@ class SharedState:
         self._own_file.unlink(missing_ok=True)
 
     def workers(self) -> list[dict[str, Any]]:
-        """The views of all living workers, this one's included."""
+        """Return the breaker states published by all live workers, including this one."""
         views = []
         for path in sorted(self._directory.glob("worker-*.json")):
             pid = path.name.split("-")[1]

@@ -1,7 +1,7 @@
-"""/v1/tfstate/<key>: the `http` state backend, once ``Operations`` has checked the token, the limit and the lease.
+"""/v1/tfstate/<key>: Terraform's `http` state backend. ``Operations`` first checks the token, rate limit and lease.
 
-Clients take any 404 for an empty state, and would create every resource again. So only a quorum read ends in 404, and
-that response has the header NO_STATE, without which the edge does not pass it on.
+Clients treat any 404 as an empty state, and would create every resource again. So 404 is returned only when a quorum
+read finds no state. That response has the header NO_STATE; the edge does not pass on a 404 without it.
 """
 
 from __future__ import annotations
@@ -44,12 +44,19 @@ Change = Callable[[Record], Record]
 
 
 def from_holder(request: Request) -> bool:
-    """Whether it may use the rate limit's reserve, so that runs which wait for the lock cannot starve its holder."""
+    """Whether the request claims to come from the lock's holder.
+
+    Such requests may use the rate limit's reserve, so that runs waiting for the lock cannot starve the holder.
+    """
     return request.state_method == "UNLOCK" or (request.state_method == "POST" and "?ID=" in request.target)
 
 
 class StateRequest:
-    """``reserve`` takes bytes from the ``transfers`` budget or raises; ``admit`` asks the ``work`` budget."""
+    """Handles one /v1/tfstate request.
+
+    ``reserve(n)`` takes n bytes from the ``transfers`` memory budget, or raises. ``admit(n)`` reserves room for an
+    n-byte value in the ``work`` budget, and returns whether it fits. See budget.py.
+    """
 
     def __init__(
         self, request: Request, key: str, cp: CpService, limits: Limits, reserve: Callable[[int], None], admit: Admit
@@ -98,7 +105,10 @@ class StateRequest:
         return "lock", lambda record: self._with_room_to_grow(record).locked(lock)
 
     def commit(self, change: Change) -> str | None:
-        """Returns the new version, or None if there was nothing to change. NoRoom means that nothing was written."""
+        """Apply ``change`` to the stored record with compare-and-set.
+
+        Returns the new version, or None if there was nothing to change. NoRoom means that nothing was written.
+        """
         for _attempt in range(ATTEMPTS):
             before, version = self._load()
             if (after := change(before)) == before:
@@ -120,7 +130,8 @@ class StateRequest:
             self._reserve(limits.encoder_bytes(size))
             return compress(self._chunks(CHUNK_BYTES), size, limits)
         except (TooLarge, Unavailable):
-            # The server discards less than a state, so a client that is still sending would see only a reset.
+            # Drain the body here: a state can be larger than what the worker drains after a rejected request, and a
+            # client that is still sending would see a TCP reset instead of the error.
             for _ in range(2 * limits.size // SMALL_BYTES):
                 if not request.receive(SMALL_BYTES):
                     break
@@ -140,7 +151,7 @@ class StateRequest:
         return Record.decode(found.value or b""), found.version
 
     def _chunks(self, most: int) -> Iterator[bytes]:
-        """The body. After the last chunk, raises BadRequest unless it arrived intact."""
+        """Yield the body in chunks. At the end, raise BadRequest if it does not match Content-Length or Content-MD5."""
         request, digest, size = self._request, hashlib.md5(usedforsecurity=False), 0
         while chunk := request.receive(most):
             digest.update(chunk)

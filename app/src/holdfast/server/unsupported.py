@@ -44,7 +44,10 @@ def refuse_headers(header: Callable[[str], str | None]) -> None:
 
 
 def refuse_unsupported(target: str, header: Callable[[str], str | None], in_path: bool, empty: bool) -> None:
-    """For /write. Raises BadRequest. ``in_path``: the value is in the path. ``empty``: the value is empty."""
+    """Raise BadRequest if a /write request has an unsupported option.
+
+    ``in_path``: the value is in the path. ``empty``: the value is empty.
+    """
     if header("if-match") is not None or header("if-none-match") is not None:
         raise BadRequest(f"nothing was written: /write is unconditional; {_CONDITION}")
     refuse_headers(header)
@@ -62,7 +65,8 @@ def _check_parameter(parameter: str, empty: bool) -> None:
     for reason, names in _PARAMETERS.items():
         if names.fullmatch(name):
             raise BadRequest(f"nothing was written: the query parameter {raw[:40]!r} is not supported; {reason}")
-    if not equals and not re.search("[0-9]", name):  # a bare word; a bare number or id is a cache buster
+    # A bare word is probably the rest of a key or value after an unescaped "?"; a number or id is a cache buster.
+    if not equals and not re.search("[0-9]", name):
         raise _cut_short()
     if equals and empty:
         raise BadRequest(f"nothing was written: empty value, but query parameter {raw[:40]!r} is set; {_VALUE}")

@@ -53,11 +53,12 @@ from .master import Master, handle_sigterm_early
 KEEPALIVE_SEC = 75
 #: The time allowed to send one request, and again to read its response.
 REQUEST_SEC = 30
-#: Bytes of the request line: a key of 512 bytes, percent-encoded, and a short value. Longer values go into the body.
+#: The longest request line, in bytes. It fits a percent-encoded 512-byte key and a short value. Longer values go in the
+#: body.
 MAX_REQUEST_LINE = 8190
 #: Connections a worker holds at once; more wait in the backlog.
 CONNECTIONS = 1000
-#: At that limit, the longest-stalled clients are disconnected once they have stalled for this long.
+#: When all CONNECTIONS are in use, clients that have stalled for this long are disconnected, longest-stalled first.
 CROWDED_SEC = 0.25
 #: Limit on unsent response bytes in the kernel, whose buffers count against the container's memory.
 UNSENT_BYTES = 32768
@@ -77,10 +78,11 @@ class Worker(GeventWorker):  # type: ignore[misc]
     _draining = _shedding = False
 
     def patch(self) -> None:
-        """Runs in the new worker before the application is imported."""
+        """Apply gevent's monkey-patches. Runs in the new worker before the application is imported."""
         monkey.patch_all()
         inherited: list[Any] = self.sockets
-        plain = monkey.get_original("socket", "socket")  # only ``Acceptor`` uses them, and it never waits on them
+        # The listeners can be unpatched sockets: only ``Acceptor`` uses them, and it never blocks on them.
+        plain = monkey.get_original("socket", "socket")
         self.sockets = [plain(s.FAMILY, socket.SOCK_STREAM, fileno=s.sock.detach()) for s in inherited]
 
     def run(self) -> None:
@@ -117,7 +119,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
                 connection.cut()
 
     def _shed(self) -> None:
-        """Make room for the connections in the backlog, among which are the edge's health checks."""
+        """Disconnect stalled clients to make room for waiting connections, which include the edge's health checks."""
         try:
             while len(self._connections) >= CONNECTIONS:
                 waited_for = [connection for connection in self._connections if connection.waiting]
@@ -185,7 +187,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         connection.until = time.monotonic() + REQUEST_SEC
         if len(response.body) <= SMALL_BYTES:
             connection.sendall(self._head(response, keep) + response.body)
-        else:  # no second copy while a slow client reads
+        else:  # send head and body separately, to avoid holding a second copy of the body while a slow client reads
             connection.sendall(self._head(response, keep))
             connection.sendall(response.body)
         return data[end:], keep
@@ -279,7 +281,10 @@ def _as_service_error(exc: Exception) -> ServiceError:
 
 
 class Server(BaseApplication):  # type: ignore[misc]
-    """Created in the master. ``load`` runs in each worker after monkey-patching, so it may start greenlets."""
+    """The gunicorn application, created in the master process.
+
+    ``load`` runs in each worker after monkey-patching, so it may start greenlets.
+    """
 
     def __init__(self, settings: Settings, shared: Path) -> None:
         self.settings = settings

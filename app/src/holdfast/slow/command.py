@@ -17,7 +17,8 @@ from . import plan, report
 from .figures import HERE, HostSample
 from .parts import parts
 
-#: Set by the host's `holdfast` wrapper to its measurements of the local nodes; parsed by readings.nodes.
+#: The environment variable in which the host's `holdfast` wrapper passes its measurements of the local nodes.
+#: ``readings.nodes`` parses it.
 NODES = "HOLDFAST_NODES"
 EDGE = "http://edge:8405?scope=server"
 REFUSED = 3

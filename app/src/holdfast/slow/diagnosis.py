@@ -13,12 +13,13 @@ from .figures import AP, CLIENT, CP, DISK, EDGE, HERE, LIMIT_MS, NETWORK, NODE, 
 SLOW_FACTOR, MIN_EXCESS_MS = 3, LIMIT_MS / 10
 #: CPU pressure cannot exceed 100 %, so it has its own thresholds.
 BUSY_FACTOR, MIN_EXCESS_PERCENT = 2, 20
-#: Inter-zone round trips that a healthy component may need. The SlowRequests threshold allows for the CP value too.
+#: How many inter-zone round trips a healthy component of each kind may take. The SlowRequests alert allows for the same
+#: number in CP.
 ROUND_TRIPS = {NETWORK: 1.0, CP: 6.25}
 #: Root causes first: a slow disk slows its node, which slows the app instances.
 CAUSES = (NETWORK, DISK, NODE, CP, AP, EDGE)
 RUNBOOK = PLAYBOOK.format("runbooks/find_slow.yml")
-#: Avoids double quotes, which Ansible's output would escape.
+#: The reason argument of suggested commands. It avoids double quotes, which Ansible's output would escape.
 REASON = "-e '{reason: high latency}'"
 HEALTH = PLAYBOOK.format("playbooks/health.yml")
 _MESSAGES = {
@@ -33,7 +34,10 @@ _MESSAGES = {
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """``slow``: the culprit, or None if nothing is slower than its peers. ``out``: what to take out of service."""
+    """The diagnosis.
+
+    ``slow``: the culprit, or None if nothing is slower than its peers. ``out``: what to take out of service.
+    """
 
     slow: Component | None
     what: str
@@ -61,7 +65,7 @@ def diagnose(parts: Sequence[Component], round_trip_ms: int = 0) -> Verdict:
         out = busy.name
     if slow.kind == DISK and slow.wrong:
         what += f" I{slow.wrong[1:]}; this should finish within minutes."
-    if not slow.hosts or HERE in slow.hosts:  # a single-host run lacks the host names for out=
+    if not slow.hosts or HERE in slow.hosts:  # cannot suggest `-e out=`: a single-host run does not know the host names
         return Verdict(slow, what, f"{RUNBOOK} {REASON}")
     return Verdict(slow, what, f"{RUNBOOK} -e out={out} {REASON}", out)
 
@@ -111,7 +115,7 @@ def _peer_median(part: Component, parts: Sequence[Component]) -> float | None:
 
 
 def _stands_out(part: Component, others: float, round_trip_ms: int = 0) -> bool:
-    """Compares only the time that the distance between the zones does not explain."""
+    """Whether ``part`` is much slower than its peers' median, ``others``, allowing for inter-zone latency."""
     expected = ROUND_TRIPS.get(part.kind, 0) * round_trip_ms
     others = max(0.0, others - expected)
     factor, margin = (BUSY_FACTOR, MIN_EXCESS_PERCENT) if part.kind == PROCESSOR else (SLOW_FACTOR, MIN_EXCESS_MS)
@@ -119,7 +123,7 @@ def _stands_out(part: Component, others: float, round_trip_ms: int = 0) -> bool:
 
 
 def _slower_end(path: Component, parts: Sequence[Component]) -> str:
-    """The end of a network path whose paths are slower overall."""
+    """Of the two hosts on a network path, return the one with the higher total latency over all its paths."""
     paths = [part for part in parts if part.kind == NETWORK]
     return max(path.hosts, key=lambda host: sum(_figure(part) for part in paths if host in part.hosts))
 

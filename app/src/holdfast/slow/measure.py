@@ -33,7 +33,9 @@ TIMEOUT_SEC = 2.5
 def measure_host(
     node_settings: NodeSettings, replicas: Mapping[str, str], edge: str, containers: str, nodes: str, seconds: float
 ) -> HostSample:
-    """``replicas`` maps app instances to URLs, and ``edge`` is HAProxy's metrics URL.
+    """Measure this host for ``seconds``.
+
+    ``replicas`` maps app instances to URLs, and ``edge`` is HAProxy's metrics URL.
 
     ``containers`` and ``nodes`` come from the host's `holdfast` wrapper.
     """

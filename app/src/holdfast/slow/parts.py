@@ -44,7 +44,7 @@ def parts(samples: Mapping[str, HostSample | None], client: Mapping[str, Any] | 
 
 
 def _client(report: Mapping[str, Any]) -> Iterator[Component]:
-    """``report``: the per-mode results of `holdfast probe report --json`."""
+    """Yield a row for each mode and operation in ``report``, the "modes" of `holdfast probe report --json`."""
     for mode, seen in report.items():
         for operation, counts in seen["operations"].items():
             took, failed = counts["latency_ms"], counts["offered"] - counts["accepted"]
@@ -55,7 +55,10 @@ def _client(report: Mapping[str, Any]) -> Iterator[Component]:
 
 
 def _network_paths(serving: Mapping[str, HostSample], home: Mapping[tuple[str, str], str]) -> Iterator[Component]:
-    """Each path is measured from both ends. Use the shorter time, because the other end may just be busy."""
+    """Yield a row for each pair of hosts.
+
+    Each path is measured from both ends. Use the shorter time, because the longer one may only reflect a busy host.
+    """
     paths: dict[tuple[str, ...], list[Metrics]] = {}
     for host, sample in serving.items():
         for node, seen in sample.ways.items():

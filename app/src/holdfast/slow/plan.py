@@ -28,7 +28,7 @@ class Plan:
 
 
 def take_out(part: str, samples: Mapping[str, HostSample | None]) -> Plan:
-    """Raises Refused."""
+    """Plan stopping ``part``, a host or host/container. Raises Refused if that is unsafe or would have no effect."""
     plan, sample = _resolve(part, samples)
     if all(sample.states[name] == STOPPED for name in (*plan.nodes, *plan.replicas)):
         raise Refused(f"{part} is already out of service. Use -e back={part} to return it")
@@ -64,7 +64,7 @@ def take_out(part: str, samples: Mapping[str, HostSample | None]) -> Plan:
 
 
 def return_to_service(part: str, samples: Mapping[str, HostSample | None]) -> Plan:
-    """Raises Refused."""
+    """Plan starting ``part``, a host or host/container. Raises Refused if it is unknown or already running."""
     plan, sample = _resolve(part, samples)
     if not any(sample.states[name] == STOPPED for name in (*plan.nodes, *plan.replicas)):
         raise Refused(f"{part} is not out of service: all its containers are running")

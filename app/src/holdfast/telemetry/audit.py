@@ -1,7 +1,7 @@
 """The audit log: every write, read, refusal and breaker change, with who, what and how it ended.
 
 With ``AUDIT_PSEUDONYMISE=on`` keys and client addresses are replaced by a keyed hash (HMAC-SHA-256 under a key
-derived from the secret key), so that equal things stay comparable and nothing can be read back without the key.
+derived from the secret key), so that entries can still be correlated but reveal neither without the secret.
 Values are never logged.
 """
 
@@ -27,7 +27,7 @@ class Audit:
         self._pseudonymise = pseudonymise
 
     def hide(self, text: str) -> str:
-        """The text itself, or its pseudonym ("p:" and 24 hex digits)."""
+        """Return the pseudonym of ``text`` ("p:" and 24 hex digits), or ``text`` itself if pseudonyms are off."""
         if not self._pseudonymise:
             return text
         digest = self._keyed.copy()  # much cheaper than setting the key up again
@@ -46,7 +46,7 @@ class Audit:
         http_status: int,
         version: str | None,
     ) -> None:
-        """The line of one request: what ``record`` would write, without the cost of a log record.
+        """Write a request's audit line, as ``record`` would, but without the cost of a LogRecord.
 
         It is written before the answer is sent; while standard output is blocked, so is the request.
         """

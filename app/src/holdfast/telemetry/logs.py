@@ -22,7 +22,7 @@ _output: Output | None = None
 
 
 def event(logger: logging.Logger, level: int, name: str, /, **fields: Any) -> None:
-    """One entry: ``name`` is upper case and stable, the fields are data."""
+    """Log one entry. ``name`` is a stable, upper-case event name; put variable data in ``fields``."""
     if logger.isEnabledFor(level):
         logger.log(level, name, extra={"fields": fields})
 

@@ -35,8 +35,8 @@ class Metrics:
         self._computed = CollectorRegistry()
         self._worst: list[tuple[Gauge, Callable[[], dict[str, float]]]] = []
         self._directory = os.environ.get(DIRECTORY_VARIABLE)
-        #: Rendering dominates the cost of a scrape, so cache it: per family, and for the workers' counter and histogram
-        #: files as (contents, rendered text).
+        #: Rendering dominates the cost of a scrape, so cache it. ``_rendered`` holds the text of each metric family.
+        #: ``_counts`` holds the contents of the workers' counter and histogram files, and the text rendered from them.
         self._rendered: dict[str, _Rendered] = {}
         self._counts: tuple[list[bytes], bytes] = ([], b"")
         self.requests = Counter(
@@ -55,7 +55,7 @@ class Metrics:
         self.connect_failures = Counter(
             "db_connection_failures_total", "Failed connection attempts per node.", ["node"], registry=self.registry
         )
-        # Children are looked up once: labels() costs as much as counting.
+        # Look up each labelled series once: calling labels() costs as much as the increment itself.
         self._latency = {o: self.latency.labels(mode, o) for o in OPERATIONS}
         self._requests = {(o, s): self.requests.labels(mode, o, s) for o in OPERATIONS for s in STATUSES}
         for node in nodes:
@@ -67,7 +67,7 @@ class Metrics:
         self._latency[operation].observe(seconds)
 
     def counter(self, name: str, text: str, labels: dict[str, tuple[str, ...]] | None = None) -> Counter:
-        """A further counter; ``labels`` maps at most one label to all its values."""
+        """Register a counter. ``labels`` maps at most one label name to all its possible values."""
         made = Counter(name, text, list(labels or {}), registry=self.registry)
         for values in (labels or {}).values():
             for value in values:

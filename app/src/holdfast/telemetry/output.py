@@ -1,7 +1,7 @@
 """Non-blocking log output to a file descriptor.
 
-A worker blocked in ``write`` by a hung log reader would miss its heartbeat, and could be killed between a store and its
-audit line. So lines that the pipe cannot take are buffered in order, and a thread sends them later.
+A worker blocked in ``write`` by a hung log reader would miss its heartbeat, and could be killed between a commit and
+its audit line. So lines that the pipe cannot take are buffered in order, and a thread sends them later.
 
 Operational lines beyond LOG_BYTES are dropped and counted. Audit lines apply backpressure instead: above AUDIT_ROOM,
 ``ready`` refuses new requests. The space up to AUDIT_BYTES is for requests in flight (1000 connections, at most 2.5 KB
@@ -32,7 +32,7 @@ REPORT_AFTER_SEC = 1.0
 
 
 class Output:
-    """``on_drop(stream)`` is called for each line that was dropped. Thread-safe."""
+    """A thread-safe, non-blocking log writer. ``on_drop(stream)`` is called for each dropped line."""
 
     def __init__(self, fd: int) -> None:
         self._send = sender(fd)
@@ -48,7 +48,10 @@ class Output:
         os.register_at_fork(after_in_child=self._forget)
 
     def start(self, on_resume: Callable[[dict[str, Any]], None] = lambda _report: None) -> None:
-        """``on_resume`` gets a report once the buffer has drained: seconds blocked, requests refused, lines dropped."""
+        """Start the thread that flushes the buffer.
+
+        ``on_resume`` gets a report once the buffer has drained: seconds blocked, requests refused, lines dropped.
+        """
         self._more, self._room = threading.Event(), threading.Event()
         threading.Thread(target=self._run, args=(self._more, on_resume), name="output", daemon=True).start()
 

@@ -1,6 +1,6 @@
 """Checks and compresses a state chunk by chunk, in bounded memory. Pure.
 
-The format is xz. States repeat themselves at distances beyond gzip's window of 32 KiB.
+The format is xz, because the repeated text in a Terraform state is further apart than gzip's 32 KiB window.
 """
 
 from __future__ import annotations
@@ -19,7 +19,8 @@ WINDOW_BYTES = 1 << 20
 DECODER_BYTES = 2 * WINDOW_BYTES
 #: An uncompressed state may be this many times MAX_VALUE_BYTES.
 EXPANSION = 16
-#: A state above this fraction of a limit cannot be locked. The rest is room for the last run to grow it.
+#: A state above this fraction of a size limit cannot be locked. This leaves headroom for a run that holds the lock to
+#: save a larger state.
 LOCKABLE = 0.8
 _STATE = re.compile(rb'\s*\{.*?"(lineage|encrypted_data)"\s*:', re.DOTALL)
 _SERIAL = re.compile(rb'\s*\{[^{]*?"serial"\s*:\s*(\d{1,20})')
@@ -27,7 +28,11 @@ _SERIAL = re.compile(rb'\s*\{[^{]*?"serial"\s*:\s*(\d{1,20})')
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """A record fits MAX_VALUE_BYTES, so that restores, export and import can treat it as any other value."""
+    """The size limits of a state.
+
+    The stored record must fit in MAX_VALUE_BYTES, so that restores, export and import can treat it like any other
+    value.
+    """
 
     max_value_bytes: int
 
@@ -36,7 +41,7 @@ class Limits:
         return EXPANSION * self.max_value_bytes
 
     def check(self, size: int, compressed_size: int = 0, fraction: float = 1.0) -> None:
-        """Raises TooLarge."""
+        """Raise TooLarge if either size exceeds ``fraction`` of its limit."""
         most, most_compressed = int(fraction * self.size), int(fraction * (self.max_value_bytes - HEADER_BYTES))
         if size > most or compressed_size > most_compressed:
             raise TooLarge(
@@ -54,8 +59,10 @@ def _window(size: int) -> int:
 
 
 class _Braces:
-    """Counts braces outside strings, which finds any truncation of a JSON object. Parsing it instead would block the
-    worker, and could take 25 times its size in memory."""
+    """Detects a truncated JSON object by counting the braces outside strings.
+
+    Parsing the JSON instead would block the worker, and could take 25 times its size in memory.
+    """
 
     def __init__(self) -> None:
         self.depth, self.in_string, self._escape = 0, False, b""
@@ -70,7 +77,7 @@ class _Braces:
 
 
 def compress(chunks: Iterable[bytes], expected_size: int, limits: Limits) -> Record:
-    """Raises BadValue, TooLarge."""
+    """Validate and compress an uploaded state. Raises BadValue, TooLarge."""
     lzma2 = {"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": _window(expected_size)}
     encoder, braces = lzma.LZMACompressor(filters=[lzma2]), _Braces()
     compressed, head, size = bytearray(), b"", 0
@@ -82,7 +89,8 @@ def compress(chunks: Iterable[bytes], expected_size: int, limits: Limits) -> Rec
         limits.check(size, len(compressed))
     compressed += encoder.flush()
     limits.check(size, len(compressed))
-    # With lock_method = "POST", as GitLab's backend needs it, the lock data would replace the state.
+    # Reject anything but a state. A client configured for GitLab's backend (lock_method = "POST") would otherwise
+    # overwrite the state with its lock data.
     if not _STATE.match(head):
         raise BadValue("the body is not a state: send a state file, and leave lock_method at its default")
     if braces.depth or braces.in_string:
@@ -92,7 +100,11 @@ def compress(chunks: Iterable[bytes], expected_size: int, limits: Limits) -> Rec
 
 
 def decompress(record: Record) -> Iterator[bytes]:
-    """Stops just beyond ``record.size``, since /v1/kv can store any bytes. Raises BadValue."""
+    """Yield the state in chunks.
+
+    Raises BadValue if it is damaged. Stops once the output exceeds ``record.size``, because a client could have stored
+    any bytes here through /v1/kv.
+    """
     decoder, data, size = lzma.LZMADecompressor(lzma.FORMAT_XZ, DECODER_BYTES), record.compressed, 0
     with suppress(lzma.LZMAError):
         while not decoder.eof and size <= record.size and (chunk := decoder.decompress(data, CHUNK_BYTES)):

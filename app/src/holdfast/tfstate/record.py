@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 
 from ..errors import BadRequest, BadValue, Conflict, Locked
 
-#: Not UTF-8, so no text value starts with it.
+#: The prefix of every stored record. It is invalid UTF-8, so no text value starts with it.
 MAGIC = b"\xffholdfast-tfstate 1\n"
 MAX_LOCK_BYTES = 3072
 #: The part of a value that is reserved for everything but the state.
@@ -27,7 +27,11 @@ Lock = dict[str, str]
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """``size``: of the uncompressed state, 0 if there is none. ``serial``: the last one saved under this lock."""
+    """A compressed state and its lock.
+
+    ``size`` is the uncompressed size, or 0 if there is no state. ``serial`` is the serial number of the last state
+    saved under this lock.
+    """
 
     compressed: bytes = b""
     size: int = 0
@@ -36,7 +40,7 @@ class Record:
 
     @staticmethod
     def decode(value: bytes) -> Record:
-        """Raises BadValue."""
+        """Parse a stored value. Raises BadValue if it is not a record."""
         if value.startswith(MAGIC):
             with suppress(ValueError, RecursionError):
                 end = value.index(b"\n", len(MAGIC), HEADER_BYTES)
@@ -47,14 +51,14 @@ class Record:
         raise BadValue("this key holds something other than a state: use another key, or delete it through /v1/kv")
 
     def encode(self) -> bytes | None:
-        """None if there is neither a state nor a lock, so that the key should not exist."""
+        """Return the value to store, or None if there is neither a state nor a lock and the key should be deleted."""
         if not self.compressed and self.lock is None:
             return None
         header = json.dumps({"size": self.size, "lock": self.lock, "serial": self.serial})
         return b"%b%b\n%b" % (MAGIC, header.encode(), self.compressed)
 
     def locked(self, lock: Lock) -> Record:
-        """Raises Locked."""
+        """Return this record with ``lock`` held. Raises Locked if it is locked under another ID."""
         if self.lock is None:
             return replace(self, lock=lock)
         if self.lock["ID"] != lock["ID"]:
@@ -64,21 +68,21 @@ class Record:
         return self
 
     def unlocked(self, lock_id: str | None = None) -> Record:
-        """Without an ID, it removes any lock. Raises Conflict."""
+        """Return this record without its lock. Raises Conflict if ``lock_id`` is given and is not the holder's."""
         if self.lock is not None and lock_id is not None:
             self._require_holder(lock_id)
         return Record(self.compressed, self.size)
 
     def saved(self, state: Record, lock_id: str | None) -> Record:
-        """Raises Conflict."""
+        """Return this record with a new state. Raises Conflict for a wrong ``lock_id`` or an older serial."""
         self._require_holder(lock_id)
-        # An attempt that timed out can arrive after its retry, and after the same run's next save.
+        # Reject an older serial: a save that timed out can arrive after its retry, and even after the run's next save.
         if state.serial < self.serial:
             raise Conflict(f"serial {self.serial} was already saved under this lock: unlock before saving an older one")
         return replace(state, lock=self.lock) if self.lock else state.unlocked()
 
     def deleted(self) -> Record:
-        """Raises Conflict."""
+        """Return an empty record. Raises Conflict if the state is locked."""
         self._require_holder(None)
         return Record()
 
@@ -93,7 +97,7 @@ class Record:
 
 
 def parse_lock(body: bytes) -> Lock:
-    """Keeps the fields that clients show to whoever finds the state locked. Raises BadRequest."""
+    """Parse a LOCK or UNLOCK body, keeping only the fields that clients display about a lock. Raises BadRequest."""
     with suppress(ValueError, RecursionError):
         if len(body) <= MAX_LOCK_BYTES and isinstance(given := json.loads(body), dict):
             lock = {name: given[name] for name in LOCK_FIELDS if name in given}
