@@ -13,7 +13,10 @@ from holdfast.nodes.guard import MEMBER, Guard
 
 
 class ApCollector(Process):
-    """Two may run at once, since the lease only saves work. A killed collector leaves its batch unfinished."""
+    """Collects AP tombstones in batches. If it is killed, its batch stays unfinished.
+
+    Two collectors may run at once: the real one takes a lease only to avoid duplicate work, not for safety.
+    """
 
     def __init__(
         self, name: str, nodes: dict[str, ApNode], events: Events, network: Network, controls: frozenset[str]
@@ -66,7 +69,7 @@ class ApCollector(Process):
                 self.events.at(rest, self.ask, node, self._call(step), lambda answer, i=index: on_reply(i, answer))
 
     def _copy(self, node: str, step: Copy) -> Procedure:
-        """As ap/merging.py."""
+        """Copy the step's keys from its source node to ``node``, as ap/merging.py does."""
         ours = need((yield node, lambda n: n.memory.marks))
         if need((yield step.source, lambda n: n.memory.marks)).before(ours):
             return

@@ -11,7 +11,8 @@ from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
 
 PERIOD_MS, LAG_MS = 400, 250
-#: The tombstone grace in seeds with digests. It must outlast the history, or the digests would omit all tombstones.
+#: The tombstone grace period for seeds that compare digests. It must be longer than the simulated run, or the digests
+#: would omit all tombstones.
 GRACE_MS = 60_000
 
 

@@ -58,7 +58,7 @@ REPLACED = {
     "next node at once after a reset": (service, "_outlast", no_wait),
     "next node not told of the abandoned deadline": (service, "_outlast", no_floor),
 }
-#: For each control, a seed known to expose it.
+#: For each negative control, a seed that is known to produce a violation.
 CONTROLS = dict(zip(REPLACED, (15, 15, 1, 52), strict=True))
 
 
@@ -70,7 +70,7 @@ class Write:
 
 
 class Instance:
-    """One `serve` process. It stands in for ``Nodes``; ``call`` lets simulated time pass."""
+    """A simulated `holdfast serve` process. It also acts as ApService's ``Nodes``: ``call`` advances simulated time."""
 
     def __init__(self, world: ApFallbackWorld, local: str) -> None:
         self.world, self.events, self.names = world, world.events, tuple(world.nodes)
@@ -110,7 +110,7 @@ class Instance:
         write, results = self.world.writes[-1], []
 
         def execute() -> None:
-            """As ap_write.lua."""
+            """Execute the write on the node, as ap_write.lua does."""
             target = self.world.nodes[node]
             if latest != "" and target.clock() > latest:
                 self.events.count("late request refused")

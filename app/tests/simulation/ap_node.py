@@ -1,4 +1,4 @@
-"""A simulated node's AP side: what the ap_*.lua scripts do, one at a time, with fsync before every answer."""
+"""A simulated AP node. It models the ap_*.lua scripts, runs one at a time, and fsyncs before every reply."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ class Entry:
     key: str
     version: str
     value: str | None
-    #: The future-dated versions that a restamp replaced with this entry or a predecessor.
+    #: The future-dated versions of this key that restamps have replaced, with this entry or an earlier one.
     replaces: frozenset[str] = frozenset()
 
 
 @dataclass
 class State:
-    """Everything on the node's disk. ``state`` and ``incarnation`` are the guard's."""
+    """Everything on the node's disk. ``state`` and ``incarnation`` are fields of the node's guard."""
 
     state: str
     incarnation: str
@@ -60,7 +60,7 @@ def copied(state: State) -> State:
 
 
 def deadline(value: str | None) -> int | None:
-    """A value that expires is written "<deadline>@<text>"."""
+    """Return the value's expiry time in ms, or None. An expiring value has the form "<deadline>@<text>"."""
     return int(value.partition("@")[0]) if value and "@" in value else None
 
 
@@ -82,7 +82,10 @@ class Refused(Exception):
 
 
 class ApNode:
-    """A call that raises Refused changes nothing. The clock may be wrong and may jump: ``offset`` in ms."""
+    """A node's AP data and clock. ``offset`` is the clock's error in ms, and may change at any time.
+
+    A call that raises Refused changes nothing.
+    """
 
     def __init__(self, name: str, events: Events) -> None:
         self.name, self._events = name, events
@@ -91,11 +94,12 @@ class ApNode:
         self.up, self.boot, self.offset, self.epoch = True, 0, 0, EPOCH
         self._waiting: list[Callable[[], None]] = []
         self._syncing = False
-        #: The largest version of each key that was removed here.
+        #: For each key, the highest version that this node has garbage-collected.
         self.dropped: dict[str, str] = {}
         #: The tombstones that a collector sent here.
         self.sent: set[tuple[str, str]] = set()
-        #: The latest clock reading that a collector has seen here, and any expiry violation.
+        #: This node's highest clock reading reported to a collector, and an error message if a value was collected
+        #: before it expired.
         self.inspected_ms, self.problem = 0, ""
 
     def clock(self) -> int:
@@ -139,7 +143,7 @@ class ApNode:
         self._waiting.clear()
 
     def write(self, key: str, value: str | None, floor: tuple[int, int]) -> tuple[str, int, str]:
-        """(version, sequence, incarnation)."""
+        """Write the key, or delete it if ``value`` is None. Return (version, sequence number, incarnation)."""
         m = self.memory
         if m.state != "member":
             raise Refused("not a member")
@@ -167,7 +171,7 @@ class ApNode:
         return (held.milliseconds, held.counter)
 
     def read(self, key: str) -> tuple[str | None, str, int, dict[str, Position], int]:
-        """(version, incarnation, own sequence, positions, parked entries)."""
+        """Return (the key's version, incarnation, own sequence number, replication positions, parked entry count)."""
         m = self.memory
         if m.state != "member":
             raise Refused("not a member")
@@ -188,7 +192,7 @@ class ApNode:
         return m.incarnation, m.sequence, m.peers.get(reader, ""), entries
 
     def scan(self) -> tuple[str, int, int, list[Entry]]:
-        """All values and parked entries in one step. Only the CP simulation models paging and restarts mid-scan."""
+        """Read all values and parked entries at once. Only the CP simulation models paging and restarts mid-scan."""
         m = self.memory
         entries = [Entry(0, k, v, x, r) for (v, k), (x, r) in m.parked.items()]
         return m.incarnation, m.sequence, self.boot, entries + self.lookup(m.values)
@@ -258,7 +262,11 @@ class ApNode:
     def apply(
         self, incarnation: str, origin: str, expected: str, position: str, entries: list[Entry], mark: int | None = None
     ) -> int:
-        """Return how many entries were applied. ``expected`` is '*' for a full-merge page, read under ``mark``."""
+        """Merge entries from ``origin``, and return how many changed a key.
+
+        ``expected`` must match the stored replication cursor. A page of a full merge passes '*' instead, and is refused
+        if this node's collection mark no longer equals ``mark``.
+        """
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")
@@ -343,7 +351,7 @@ class ApNode:
         return Done()
 
     def purge(self, incarnation: str, floor: str, record: str, origins: list[str]) -> int:
-        """Remove the entries at or below the floor in one step. Only the CP simulation models paging."""
+        """Remove all entries with a version up to ``floor`` at once. Only the CP simulation models paging."""
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")

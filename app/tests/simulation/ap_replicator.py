@@ -54,7 +54,7 @@ def need(answer: Any) -> Any:
 
 
 class Replicator(Process):
-    """A zone's replicator. Two may run at once, since the lease only saves work."""
+    """A zone's replicator. Two may run at once: the real one takes a lease only to avoid duplicate work."""
 
     def __init__(
         self,

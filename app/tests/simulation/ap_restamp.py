@@ -11,9 +11,10 @@ from holdfast.versions import Version
 
 
 class RestampOperator(Process):
-    """``executed`` and ``confirmed``: (key, version replaced) -> [(version, origin, incarnation, sequence), ...].
+    """Periodically gives a node's future-dated entries new versions, and records each restamp for the checker.
 
-    What was executed may be lost in a crash before the answer; what was confirmed is on the origin's disk.
+    ``executed`` and ``confirmed`` map (key, replaced version) to [(new version, origin, incarnation, sequence), ...].
+    An executed restamp can still be lost in a crash before the reply. A confirmed one is on the origin's disk.
     """
 
     def __init__(self, nodes: dict[str, ApNode], events: Events, network: Network, controls: frozenset[str]) -> None:
@@ -83,7 +84,10 @@ class RestampOperator(Process):
         )
 
     def covered(self, key: str, version: str, held: str, seen: frozenset[str] = frozenset()) -> bool:
-        """Whether ``held`` is at least ``version``, following restamps of it or of any version that overwrote it."""
+        """Whether version ``held`` is at least as new as ``version``, allowing for restamps.
+
+        If ``version`` or a later version of the key was restamped, it is enough for ``held`` to cover the replacement.
+        """
         if not newer(version, held):
             return True
         restamped = [

@@ -43,12 +43,14 @@ CONTROLS = {
     "tombstones sent for expired values": (0, 300),
     "expired by one clock": (1042, 6000),
 }
-#: The other controls run without expiry, which would invalidate their known seeds.
+#: The negative controls that need expiring values. All others run without TTLs, because drawing TTLs would change the
+#: histories of their known seeds.
 EXPIRY_CONTROLS = frozenset({"tombstones sent for expired values", "expired by one clock"})
 TTLS_MS = (None, None, 100, 400, 1500)
-#: The optional feature of a seed. Most have neither, because digests need a grace that disables collection.
+#: Each seed draws one optional feature from this list. Most get neither, because both features use digests, whose long
+#: grace period prevents tombstone collection.
 MIX = ("digests",) * 3 + ("restamp",) * 3 + ("neither",) * 14
-#: The feature that a control needs.
+#: The optional feature from MIX that each of these negative controls needs.
 PARTS = {
     "digests without tombstones": "digests",
     "restamp under the old version": "restamp",
@@ -104,7 +106,7 @@ class ApWorld:
             ApCollector(f"collect{i}", self.nodes, events, self.network, controls)
             for i in range(2 if self.random.random() < 0.3 else 1)
         ]
-        # Digests would hide what the other controls break.
+        # Negative controls that are not in PARTS run without digests, whose repairs would hide the injected bug.
         part = part or next((PARTS.get(c, "neither") for c in controls), self.random.choice(MIX))
         # Restamps need digests too. A write that lost to a future-dated version may be newer than that version's
         # replacement, and only the digests bring it back.
@@ -149,7 +151,7 @@ class ApWorld:
         return self.result
 
     def _client(self, number: int, session: Session, written: dict[str, str], floor: tuple[int, int]) -> None:
-        """One session; it writes and reads through whatever node it happens to reach."""
+        """Run a client's next read or write on a random node, then schedule another in the same session."""
         if self.over:
             return
         process = Process(f"i{number}", self.nodes, self.events, self.network)
@@ -203,7 +205,7 @@ class ApWorld:
             )
 
     def _dropped(self, key: str) -> str:
-        """The largest version of the key that a node has removed; '' for none."""
+        """Return the highest version of the key that any node has garbage-collected, or '' if there is none."""
         return max(n.dropped.get(key, "") for n in self.nodes.values())
 
     def _covered(self, key: str, version: str, held: str) -> bool:
@@ -295,7 +297,7 @@ class ApWorld:
         self.events.at(self.random.uniform(20, 80), self.network.lagging.discard, node)
 
     def _older(self) -> None:
-        """A node comes back empty or from older data, recovering under a new incarnation; then it is repaired."""
+        """Wipe a node or restore it from an old snapshot, restart it with a new incarnation, and schedule a repair."""
         if any(n.memory.state != "member" or not n.up for n in self.nodes.values()):
             return
         name, older = self.random.choice(self.snapshots or [(self.random.choice(self.names), None)])
@@ -321,7 +323,7 @@ class ApWorld:
             self.events.at(self.random.uniform(16, 40), self._heal, name, state.incarnation)
 
     def _lose(self, name: str, left: State) -> None:
-        """Mark as lost the writes of the node's earlier incarnations that survive nowhere after this replacement."""
+        """Mark writes from the node's earlier incarnations as lost if no node has them once its data is ``left``."""
         states = [left] + [n.memory for n in self.nodes.values() if n.name != name]
         for write in self.acknowledged:
             if write.origin == name and write.incarnation != self.nodes[name].memory.incarnation:
@@ -330,7 +332,7 @@ class ApWorld:
                 write.lost |= not parked and newer(write.version, max(held))
 
     def _heal(self, name: str, incarnation: str) -> None:
-        """`holdfast repair`: a full merge from all others, then member again. Repeated until it succeeds."""
+        """Simulate `holdfast repair`: merge all other nodes' data, then readmit the node. Retry until it succeeds."""
 
         def again() -> None:
             if self.nodes[name].memory.state == "recovering":
@@ -383,7 +385,7 @@ class ApWorld:
         need((yield origin, lambda n: n.raise_mark(theirs, marks.mark + 1, "")))
 
     def _settle(self) -> None:
-        """Stop the faults, correct the clocks, and run until every future-dated version is due."""
+        """Stop the faults, correct the clocks, and run until the clocks have passed every future-dated version."""
         if self.operator:
             self.operator.over = True
         self.network.quiet = True
@@ -398,7 +400,7 @@ class ApWorld:
         more = 0.0
         if self.digests:
             more = 120.0
-        if self.damages:  # one last time, after the nodes have converged
+        if self.damages:  # damage one last key after the nodes have converged
             self.events.at(90.0, self._damage_now)
         self.events.run(self.events.now + 150.0 + more + max(0, latest - clock) / 10)
         # Also wait for future-dated entries that were still in flight above.

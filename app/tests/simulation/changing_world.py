@@ -18,7 +18,8 @@ from holdfast.repair.plan import NodeState, Stopped, inspect_nodes, majority, ra
 
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])
-#: A node lost its vote during a membership switch, so that neither set has a majority (docs/limits.md).
+#: The event counted when a run ends in a state that needs manual repair: a node stopped voting during a membership
+#: change, so neither the old nor the new members have a majority (docs/limits.md).
 LAST_RESORT = "left to repair --all --confirm"
 #: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {

@@ -15,7 +15,7 @@ ROUND_TIMEOUT = 15.0
 
 
 class Collector(Instance):
-    """Scans its zone's node. Killed now and then: it then forgets everything, and its lock stays behind."""
+    """Collects the tombstones found on its zone's node. It is killed at random, which leaves its locks on the nodes."""
 
     def __init__(
         self,
@@ -49,7 +49,7 @@ class Collector(Instance):
         self._drive(steps, self._run)
 
     def _candidates(self) -> tuple[tuple[str, str], ...]:
-        """The scan of the zone's own node; its messages are not simulated."""
+        """Return the tombstones on this zone's node that are past the grace period. No messages are simulated."""
         node = self.nodes[self.zone]
         limit = self.events.now - self.grace
         rows = [

@@ -18,7 +18,10 @@ from holdfast.versions import TOMBSTONE, VALUE, epoch_of
 
 
 class Request(Operation):
-    """``change`` is None for a read, and ``promise`` marks a collector's request. ``done`` can read ``decision``."""
+    """One read or write of a key. ``change`` is None for a read. Only the collector passes ``promise``.
+
+    The result is stored in ``decision`` before ``done`` is called.
+    """
 
     def __init__(
         self,
@@ -144,7 +147,7 @@ class Request(Operation):
         events.at(self.proposer.pause(events.random.random()) * took, self._lead)
 
     def expire(self):
-        """A round ends at the earliest deadline of its members."""
+        """Time out this request. If it is part of a running round, end that round for all requests in it."""
         if not self.over and not self.proposer:
             super().expire()
         if not self.over and self.proposal in self.proposer.members and "leaves a running round" not in self.controls:
@@ -158,7 +161,8 @@ class Request(Operation):
 
     def _finish(self, decision):
         if "retries ignore the lineage" in self.controls and decision.verdict is Verdict.NO_QUORUM:
-            decision = replace(decision, verdict=Verdict.UNKNOWN)  # the control is about applying twice
+            # Report an unknown outcome, so that this negative control fails only by applying a write twice.
+            decision = replace(decision, verdict=Verdict.UNKNOWN)
         self.decision = decision
         if self.proposer:
             self._leave()
@@ -176,7 +180,7 @@ class Request(Operation):
 
 
 class Listing(Operation):
-    """One page. Entries that need a read of their own are left out."""
+    """A request for one page of a key listing. Keys that would need a separate read are skipped."""
 
     def __init__(self, instance: Instance, wanted: Range, done: Callable[[Listing], None]) -> None:
         self.wanted = wanted

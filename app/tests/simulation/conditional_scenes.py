@@ -1,4 +1,4 @@
-"""Scripted races that a random search is unlikely to hit. Each is linearizable only while one rule is enforced."""
+"""Scripted races that random seeds are unlikely to hit. Each breaks linearizability if one protocol rule is removed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ KEY = "x"
 
 
 class Scene(ConditionalWorld):
-    """One key, one instance and no faults but the scripted ones. Nodes are named by their digits."""
+    """A world with one key, one app instance and only scripted faults. Node sets are strings: "01" means n0 and n1."""
 
     #: If False, each request acts as a separate worker and never queues behind an earlier one.
     one_worker = False
@@ -58,7 +58,11 @@ class Scene(ConditionalWorld):
             self.instance.queues.clear()
 
     def op(self, what: str, reach: str) -> list:
-        """``reach``: the nodes that get its queries, prepares and stores. Returns the stores that are held back."""
+        """Run the operation ``what`` (a letter, see conditional_world.MIXES), and return its undelivered stores.
+
+        ``reach`` lists the nodes that receive its queries, prepares and stores, as in "012 - 0". "-" means no node, and
+        a single set applies to all three phases.
+        """
         self._reaching(reach)
         self.request(self.instance, KEY, what)
         self.events.run(self.events.now + 8)
@@ -73,7 +77,7 @@ class Scene(ConditionalWorld):
         self.events.run(self.events.now + 12)
 
     def do(self, steps):
-        """A procedure of the operator or the collector, without delays."""
+        """Run a repair, membership change or collection to completion, without network delays."""
         return drive(steps, lambda wanted: [self.nodes[node].execute(step, "scene") for node, step in wanted])
 
     def collect(self) -> None:
@@ -86,7 +90,7 @@ class Scene(ConditionalWorld):
 
 
 def rejected_on_a_minority_write(scene: Scene) -> None:
-    """CASSANDRA-12126: a condition fails on a write that only one node has, and then holds on the other two."""
+    """CASSANDRA-12126: a condition fails because of a write on only one node, and then succeeds on the other two."""
     scene.op("w", "012")
     scene.op("w", "012 - 0")
     scene.op("c", "12 01 01")
@@ -94,7 +98,10 @@ def rejected_on_a_minority_write(scene: Scene) -> None:
 
 
 def promiser_is_repaired(scene: Scene) -> None:
-    """A node promises and is rebuilt. It must not then complete a slow write that the ballot did not see."""
+    """A node promises a ballot, then is wiped and repaired.
+
+    It must not complete a slow write that the ballot missed.
+    """
     scene.op("w", "012")
     slow = scene.op("w", "012 - 2")
     scene.op("c", "01")
@@ -102,12 +109,15 @@ def promiser_is_repaired(scene: Scene) -> None:
     healed = scene.do(heal("n1", scene.names, REGION, "fresh", scene.events.note))
     scene.do(readmit("n1", healed, scene.names, REGION))
     scene.learn_guards()
-    scene.deliver(slow, "01", then="12")  # refused, and stored again under the new guards
+    scene.deliver(slow, "01", then="12")  # the nodes refuse the old guards, so the write is sent again
     scene.op("r", "01")
 
 
 def promiser_leaves(scene: Scene) -> None:
-    """Two of three nodes promise after a fourth was filled. One of them leaves, and a slow write gets the other two."""
+    """Two of three nodes promise a ballot after their data was copied to a joining fourth node.
+
+    One of the two then leaves, and a slow write reaches the two nodes that never saw the ballot.
+    """
     three = scene.names[:3]
     for name, node in scene.nodes.items():
         node.guard = replace(node.guard, nodes=recorded(three)) if name in three else None
@@ -125,7 +135,7 @@ def promiser_leaves(scene: Scene) -> None:
 
 
 def promise_is_collected(scene: Scene) -> None:
-    """A node forgets its promise with the tombstone, gets the key again, and acknowledges a slow write from before."""
+    """Collecting a tombstone also drops the key's promise. The key is written again, then an older write arrives."""
     scene.op("w", "012")
     slow = scene.op("w", "012 - 2")
     scene.op("x", "01 01 012")
@@ -136,7 +146,7 @@ def promise_is_collected(scene: Scene) -> None:
 
 
 def tombstone_is_collected_under_a_ballot(scene: Scene) -> None:
-    """A create has its promises when the tombstone below it goes, and a slow plain write arrives before its stores."""
+    """A tombstone is collected between a create's prepare and store phases, and then a slow plain write arrives."""
     scene.op("w", "012")
     scene.op("d", "012")
     slow = scene.op("w", "012 - -")
@@ -162,7 +172,10 @@ def listed_under_a_ballot(scene: Scene) -> None:
 
 
 def blocked_write_joins_a_queue(scene: Scene) -> None:
-    """A plain write with a high tag reaches one node, and is blocked there. The queue's ballots hear the other two."""
+    """A plain write with a high tag reaches only one node, where a promise blocks it, and joins the key's queue.
+
+    The queue's ballots reach only the other two nodes, so they never see that tag.
+    """
     scene.one_worker = True
     scene.op("w", "012")
     swap = scene.op("c", "01 01 -")
@@ -189,7 +202,7 @@ def member_times_out_under_a_ballot(scene: Scene) -> None:
 
 
 def applied_write_is_collected(scene: Scene) -> None:
-    """A conditional write is read, deleted and collected before its proposer has a majority. It then reads nothing."""
+    """A conditional write is read, deleted and collected before a majority acknowledges it. Its retry finds no key."""
     scene.op("w", "012")
     swap = scene.op("c", "012 012 0")
     scene.op("r", "01")
@@ -213,7 +226,7 @@ SCENES = {
 
 
 def play(name: str, controls: frozenset[str]) -> str | None:
-    """The problem that the checker finds, if any."""
+    """Run the named scene, and return the violation that the checker finds, or None."""
     schedule, size = SCENES[name]
     scene = Scene(controls, size)
     schedule(scene)

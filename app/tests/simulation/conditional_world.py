@@ -23,7 +23,8 @@ from holdfast.cp.registers import EMPTY, Verdict
 from holdfast.nodes.guard import PROMOTED, Guard
 from holdfast.versions import epoch_of
 
-#: Read, list, write, delete; create, compare-and-set, delete if unchanged, write if present.
+#: Operation mixes, one letter per operation: r read, l list, w write, d delete, n create if absent, c compare-and-set,
+#: x delete if unchanged, p write if present.
 MIXES = ("rrlwdccnxp", "rcccn", "wrrc", "nxdrwl", "nxr", "wrrxn")
 
 
@@ -66,7 +67,7 @@ class ConditionalWorld(CpWorld):
             condition, expects = Condition(True, self.known[key][0]), self.known[key][1]
         elif what in "cxnp":
             condition, expects = Condition(what == "p"), ANY_VALUE if what == "p" else None
-        if value and ttl:  # clocks are whole numbers
+        if value and ttl:  # node clocks round down, so a value may expire up to one time unit early
             self.history[key].append(expiry(value, self.events.now + ttl - 1))
 
         def done(request: Request) -> None:
@@ -119,7 +120,7 @@ class ConditionalWorld(CpWorld):
         then()
 
     def _sweep(self) -> None:
-        """The collector's scan, for promises and expired values. It has no grace here."""
+        """Simulate the collector's scan: resolve open promises and expired values, without a grace period."""
         if not self.over:
             node = self.random.choice(list(self.nodes.values()))
             for key in self.keys:
@@ -151,7 +152,10 @@ class ConditionalWorld(CpWorld):
 
 
 class ConditionalHotWorld(ConditionalWorld):
-    """More clients and a single key, so that most rounds are shared. Fewer messages are lost, so more finish."""
+    """Adds clients on a single key, so that most rounds serve several requests.
+
+    Loses fewer messages, so more finish.
+    """
 
     def run(self) -> Result:
         self.keys, self.mix = KEYS[:1], self.random.choice(("rcccn", "nxr", "ppcrn", "wrcpxl"))
@@ -166,10 +170,11 @@ class ConditionalChangingWorld(ConditionalWorld, ChangingWorld):
 
 
 class ConditionalPromotedWorld(ConditionalWorld):
-    """In mid-history every node is replaced by a copy under the next region epoch, while requests are running.
+    """Replaces every node mid-run with a copy of its data in the next region epoch, while requests are in flight.
 
-    After a planned move the copies are current, and the whole history must be linearizable. After an unplanned failover
-    each is behind by its own time, after a restore all by the same: then a second history begins with what is left.
+    After a planned switchover the copies are current, so the whole history must be linearizable. After an unplanned
+    failover each copy has a different lag; after a restore all have about the same. In those two cases the histories
+    before and after are checked separately, and the second starts from the surviving value.
     """
 
     _lose_disk = PromotedWorld._lose_disk
@@ -203,7 +208,8 @@ class ConditionalPromotedWorld(ConditionalWorld):
         history, promoted_at, left = self.history[key], self.promoted_at, self.left[key]
         if self.how == "planned move":
             return [history]
-        # An operation that spans the promotion is assigned by its version's epoch. Without a version it proves nothing.
+        # A write that spans the promotion belongs to the history of its version's epoch. Without a version, it may
+        # belong to either. Other operations that span the promotion prove nothing and are dropped.
         before, after = [], [Op(-2, -1, "write", left.value, version=kinds.parse(left.kind).version(left.tag))]
         for op in history:
             if op.start < promoted_at and op.end > promoted_at and op.kind == "write" and not op.version:

@@ -25,7 +25,7 @@ GROUP_DELAY = 3.0
 
 
 class OneNodeRead(Read):
-    """Negative control: any one node's answer will do."""
+    """Negative control: a read that accepts one node's reply instead of waiting for a majority."""
 
     def __init__(self, nodes: tuple[str, ...]) -> None:
         super().__init__(nodes)
@@ -48,10 +48,10 @@ class Instance:
         self.changing: frozenset[str] = frozenset()
         self.boot = 0
         self.paused_until = 0.0
-        #: Not a set, whose order would differ between runs of one seed.
+        #: A dict serves as an ordered set. The order of a real set would differ between runs of the same seed.
         self.running: dict[Operation, None] = {}
         self.clock_error = 0
-        #: Grouping would invalidate the known seeds of the negative controls.
+        #: Whether to group requests. Off for negative controls: it would change the histories of their known seeds.
         self.groups = not controls
         self._start()
 
@@ -73,11 +73,11 @@ class Instance:
         self._start()
 
     def clock(self) -> int:
-        """Whole units of the simulated time, wrong by up to this instance's error."""
+        """Return the simulated time as an integer, skewed by this instance's clock error."""
         return max(1, int(self.events.now) + self.clock_error)
 
     def jump_clock(self) -> int:
-        """Skew the clock and expire all running operations. Returns their number."""
+        """Skew the clock, time out all running operations, and return how many there were."""
         self.clock_error = self.events.random.choice((-400, -60, 0, 60, 400))
         hit = list(self.running)
         for operation in hit:
@@ -156,9 +156,10 @@ def _distribute(answers: tuple[Callable[[StepReply], None], ...], reply: StepRep
 
 
 class Operation:
-    """``kind``: read, write or delete. ``done`` is called once; never for an operation whose instance died.
+    """One client request. ``kind`` is read, write or delete.
 
-    ``everywhere``: a read as `holdfast compare --heal` makes it, of all nodes that vote.
+    ``done`` is called once when the request ends, except for a read whose instance restarted. With ``everywhere``, a
+    read covers all voting nodes, as in `holdfast compare --heal`.
     """
 
     def __init__(

@@ -20,7 +20,7 @@ from holdfast.nodes.guard import MEMBER, RECOVERING, Guard, recorded
 REGION = "lab"
 KEYS = ("x", "y", "z")
 LENGTH = 420.0
-#: A seed counts only with this many completed operations, and this many faults beyond single-message ones.
+#: The minimum completed operations and faults for a seed to count as busy. Faults of single messages do not count.
 LEAST_OPERATIONS, LEAST_FAULTS = 20, 5
 #: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
@@ -57,7 +57,7 @@ class Result:
 
 
 class CpWorld:
-    #: How long faults are injected, and the range of the pause between two.
+    #: How long faults are injected, and the minimum and maximum pause between faults.
     length, fault_rest = LENGTH, (10, 50)
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
@@ -118,9 +118,9 @@ class CpWorld:
             self._record(operation)
             self.events.at(rnd.expovariate(0.25), self._client, number)
 
-        # ``everywhere`` would invalidate the known seeds of the negative controls.
+        # Negative controls never use ``everywhere``: it would change the histories of their known seeds.
         operation = instance.operate(key, kind, value, done, everywhere=draw < 0.1 and not self.controls)
-        if not operation.over:  # a dead instance never calls a reader back
+        if not operation.over:  # a restart drops reads without calling done, so check on the client later
             self.events.at(130.0, self._revive, operation, number)
 
     def _revive(self, operation: Operation, number: int) -> None:
@@ -258,7 +258,7 @@ class CpWorld:
             self.events.at(self.random.uniform(1, 15), node.start)
 
     def _settle(self) -> None:
-        """No more faults; running operations end, nodes come back, the operator finishes."""
+        """Stop the faults, and let running operations, node restarts and repairs finish."""
         self.network.quiet = True
         self.network.cut.clear()
         self.network.lagging.clear()
@@ -283,9 +283,9 @@ class CpWorld:
         reader.operate(key, "read", None, self._record)
 
     def _check_with_collection(self, key: str, history: list[Op]) -> str | None:
-        """Check a history in which an empty read may have seen a collected delete instead of an unwritten key.
+        """Check a history in which a read that found no key may have seen a delete whose tombstone was collected.
 
-        It can be the latest delete collected before the read started, or any collected during the read.
+        For each such read, try the latest delete collected before it started, and every delete collected while it ran.
         """
         drops = sorted((tag, at) for (k, tag), at in self.events.dropped.items() if k == key)
         choices: list[list[Op]] = []

@@ -1,4 +1,4 @@
-"""One seeded history of a region of five zones whose instances are now and then restarted with three of its nodes."""
+"""One seeded history of a five-node region whose app instances sometimes restart with only three nodes configured."""
 
 from __future__ import annotations
 

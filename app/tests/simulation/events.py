@@ -17,7 +17,7 @@ class ArmedFault:
 
 
 class Events:
-    """Times are in units of about ten milliseconds."""
+    """The simulation's event queue and fault counters. One time unit represents about 10 ms."""
 
     def __init__(self, seed: int, trace: bool = False) -> None:
         self.random = random.Random(seed)
@@ -36,7 +36,7 @@ class Events:
         heapq.heappush(self._queue, (self.now + delay, self._count, action, args))
 
     def run(self, until: float, stop: Sized = ()) -> None:
-        """Ends early when an event has put something into ``stop``."""
+        """Process events up to the time ``until``. Return early once an event makes ``stop`` non-empty."""
         queue = self._queue
         while queue and queue[0][0] <= until:
             self.now, _, action, args = heapq.heappop(queue)
@@ -46,7 +46,7 @@ class Events:
         self.now = max(self.now, until)
 
     def fault(self, kind: str, *what: Any) -> None:
-        """A fault that took effect."""
+        """Count a fault that took effect."""
         self.faults[kind] += 1
         if self._trace:
             self.note("FAULT", kind, *what)
@@ -75,7 +75,7 @@ class Events:
 
 
 class Network:
-    """Delays, loss, reordering, repeats, partitions and slow nodes between processes and nodes."""
+    """The network between processes and nodes. Simulates delays, loss, reordering, partitions and slow nodes."""
 
     def __init__(self, events: Events) -> None:
         self._events = events

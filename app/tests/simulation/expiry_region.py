@@ -1,6 +1,7 @@
-"""A region for expiry_world.py: the production procedures on simulated nodes, each run to its end in one step.
+"""A region for expiry_world.py. It runs each production procedure to completion in one step, on simulated nodes.
 
-The other worlds interleave these procedures message by message. This one covers hours, and copies from different times.
+The other worlds interleave these procedures message by message. This one instead simulates hours of operation, with
+replicas and backups of different ages.
 """
 
 from __future__ import annotations
@@ -82,7 +83,7 @@ class Region:
         return self.events.random.sample(reached, len(reached))
 
     def write(self, mode: str, key: str, ttl_ms: int | None) -> str:
-        """Returns the version."""
+        """Write the key in the given mode, and return the new version."""
         reached = self._reached()
         if mode == "ap":
             return self.ap[reached[0]].write(key, f"{self.now() + ttl_ms}@x" if ttl_ms else "x", (0, 0))[0]
@@ -112,7 +113,10 @@ class Region:
         return [self.cp[n].execute(step, "") if n in self.up else NotDone("down", True) for n, step in steps]
 
     def collect_cp(self, node: str, horizon: Checkpoint) -> int:
-        """As cp_collect_scan.lua and cp/collector.py. Every tombstone in this world is an expired key's."""
+        """Collect expired CP keys, as cp_collect_scan.lua and cp/collector.py do, and return how many were removed.
+
+        This world has no deletes, so every tombstone comes from an expired key.
+        """
         gone = {k: r for k, r in self.cp[node].registers.items() if kinds.is_gone(r.kind, self.now())}
         unsealed = tuple((k, r.tag) for k, r in gone.items() if not self._sealed(r))
         for key, proposal in drive(cp.expire(unsealed, self.members(), NAMES), self._round).items():
@@ -180,7 +184,10 @@ class Region:
         target.settle(incarnation, marks)
 
     def promote(self, copies: dict[str, Snapshot]) -> None:
-        """Promote replicas or adopt backups. A node without a snapshot starts empty. Does not rely on AP marks."""
+        """Start this region from snapshots of replicas or backups. A node without a snapshot starts empty.
+
+        AP data is merged without a purge, so the result does not depend on the collection marks.
+        """
         for name, node in self.cp.items():
             node.guard = replace(node.guard, state=PROMOTED)
             if copy := copies.get(name):

@@ -1,7 +1,7 @@
-"""Hours of expiring writes with the default graces, while nodes and replicas fall behind and are restored.
+"""Simulates hours of expiring writes with the default grace periods, while nodes and replicas lag and are restored.
 
-After a collection the region is rebuilt on the side, from its replicas and from backups, and no replaced value may
-be back. Some histories also fail over for good, and compare the old region later. Times are in milliseconds.
+After each garbage collection, scratch regions are built from the replicas and from backups. No overwritten value may
+reappear in them. Some histories also fail over, and later compare the old region with the new one. Times are in ms.
 """
 
 from __future__ import annotations
@@ -46,12 +46,12 @@ class ExpiryWorld:
         self.events.now = 10**12
         self.random, self.controls = self.events.random, controls
         self.result = Result(faults=self.events.faults, seen=self.events.seen)
-        #: By kind of fault: the node, and when it ends.
+        #: The active faults: kind -> (affected node, end time).
         self.faults: dict[str, tuple[str, float]] = {}
         self.checkpoints: list[Checkpoint] = []
         #: By mode and key: the last version that was collected, and when.
         self.collected: dict[tuple[str, str], tuple[str, float]] = {}
-        #: Between a failover and its comparison: the old region, and the keys written since.
+        #: The old region and the keys written since the failover. Used when the two regions are compared.
         self.old: Region | None = None
         self.written: set[tuple[str, str]] = set()
         self._activate(Region("west", 1, self.events, controls))
@@ -89,7 +89,7 @@ class ExpiryWorld:
         return [n for n in NAMES if all(self.faults.get(kind, ("",))[0] != n for kind in faults)]
 
     def _disturb(self) -> None:
-        """A partition cuts a replica off; lag stops AP replication to a node."""
+        """Occasionally inject a fault. "partition" disconnects a replica; "lag" stops AP replication to a node."""
         kind, node = self.random.choice(("crash", "partition", "lag", "older data")), self.random.choice(NAMES)
         if self.random.random() > 0.08 or kind in self.faults:
             return
@@ -121,7 +121,7 @@ class ExpiryWorld:
         self.replicas |= {n: self.backups[n][-1] for n in self._without("crash", "partition")}
 
     def _horizon(self) -> Checkpoint:
-        """As region/horizon_watch.py."""
+        """Return the checkpoint up to which expired keys may be collected, as region/horizon_watch.py computes it."""
         region, now, nodes = self.region, self.region.now(), {}
         for name, guard in region.members().items():
             node = region.ap[name]
@@ -153,13 +153,17 @@ class ExpiryWorld:
         self._rehearse("promotion", self.replicas)
         recent = {n: next(c for c in self.backups[n] if c.at_ms >= region.now() - RECOVERY) for n in NAMES}
         self._rehearse("recovery", recent | {node: self.backups[node][-1]})
-        # Backups of any age, which the runbook would not choose: those that are refused are left out.
+        # Also try backups of any age, although the runbook would not choose them. Omit those that check_horizon
+        # rejects.
         copies = {n: self.random.choice(self.backups[n]) for n in NAMES}
         refused = frozenset() if "old backups merged" in self.controls else _refused(copies)
         self._rehearse("adoption", {n: copy for n, copy in copies.items() if n not in refused})
 
     def _rehearse(self, how: str, copies: dict[str, Snapshot]) -> None:
-        """Merging is slow, so it is mostly skipped if no copy has a version below a collected one."""
+        """Build a scratch region from ``copies``, and check that no overwritten value reappears.
+
+        This is slow, so it is usually skipped unless a copy has an older version of a collected key.
+        """
         if not self.controls and _refused(copies):
             self.result.problem = f"the {how} is refused"
         held = [(("cp", k), register.tag) for copy in copies.values() for k, register in copy.cp[0].items()]
@@ -194,7 +198,10 @@ class ExpiryWorld:
         self._activate(self._rebuild("failover", self.replicas))
 
     def _compare(self) -> None:
-        """A replay must get every lost write whose key was left alone, and no value that was replaced before."""
+        """Compare the old region with the new one, and check which writes would be replayed.
+
+        A lost write must be replayed unless its key was written after the failover. An overwritten value must not be.
+        """
         serving = replace(self.serving, floors=self.region.floors(), now_ms=self.region.now())
         for key, held in self._newest(self.old).items():
             verdict = compare.classify(key[0], self.old.held(*key), self.region.held(*key), serving).verdict

@@ -128,7 +128,7 @@ class HotKeyWorld:
                     conflicts = 0
                 except (PreconditionFailed, NoQuorum, OutcomeUnknown):
                     conflicts += 1
-                    self.sleep(self.random.uniform(0.005, 0.01) * 2 ** min(conflicts, 5))  # as holdfast_client does
+                    self.sleep(self.random.uniform(0.005, 0.01) * 2 ** min(conflicts, 5))  # back off like the client
 
         def reader() -> None:
             while (started := self.events.now) < self.until:
@@ -167,5 +167,5 @@ def lock(request) -> None:
 
 
 def overwrite(request) -> None:
-    """``If-Match: *``: every request writes, so no read can answer it."""
+    """Write with ``If-Match: *``. The condition always holds, so every request needs a ballot, not just a read."""
     request("write", b"0", condition=Condition(True))

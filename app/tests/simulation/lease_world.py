@@ -1,7 +1,7 @@
 """Two regions and a witness that run the procedures of region/lease.py under delays, partitions, crashes and drift.
 
-East is active, and never learns of a promotion. West claims whenever it likes, since detection is no part of safety.
-The check: east acknowledges no request that it executed after west had opened.
+East is active, and never learns of a promotion. West tries to take over at random times, because safety must not depend
+on failure detection. Invariant: east acknowledges no request that it executed after west started serving.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ class Node:
 
 
 class World:
-    """Each process is a generator that yields how long it waits."""
+    """One seeded run. Each simulated process is a generator that yields the number of seconds to sleep."""
 
     def __init__(self, seed: int, control: str = "") -> None:
         self.random, self.control, self.now = random.Random(seed), control, 0.0
@@ -210,7 +210,7 @@ class World:
             if waited := (yield from lease.await_expiry(claim)):
                 yield PROMOTE, waited
 
-        yield self.random.uniform(0, 1 if self.dying else 25)  # those that die have only one attempt
+        yield self.random.uniform(0, 1 if self.dying else 25)  # start early if agents will die: they get one attempt
         while True:
             yield from self.perform("west", take_over(), host)
             yield 1
@@ -227,7 +227,7 @@ class World:
             yield 2
 
     def manual_failover(self):
-        """dr_failover.yml without one node: it detaches the others first, and then claims."""
+        """Simulate dr_failover.yml with one node excluded: detach the other replicas, then claim the witness."""
 
         def promote():
             claim = yield from lease.claim("west", 11, lease.OPERATOR, without=NAMES[:1])
@@ -268,7 +268,7 @@ class World:
                 self.seen["node restart"] += 1
                 self.set_role(name, self.west[name].saved_role)
             elif chance < 0.73:
-                self.seen["node restore"] += 1  # from a backup of when failover was off
+                self.seen["node restore"] += 1  # from a backup taken while automatic failover was off
                 node = self.east[name]
                 node.guard, node.failover = replace(node.guard, incarnation=str(next(self._numbers))), "off 1 0"
             elif chance < 0.745:

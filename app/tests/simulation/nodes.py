@@ -48,7 +48,7 @@ from holdfast.repair.plan import (
 )
 
 PAGE_KEYS = 2
-#: So that a slow clock is still above zero.
+#: Node clocks start at this value, so that a clock that is behind still reads above zero.
 CLOCK_AT_START = 1000
 Answer = Callable[[StepReply], None]
 
@@ -67,7 +67,8 @@ class SimNode:
         self.registers: dict[str, object] = {}
         self.promises: dict[str, str] = {}
         self.clock_error = 0
-        #: What holdfast:cp holds: the floor, the last batch of collection, and whether it holds the lock.
+        #: The garbage collection state, as in the holdfast:cp key: (floor tag, last batch ID, whether that batch still
+        #: holds the lock).
         self.collection = ("", "", False)
         self.paused_until = 0.0
         self.disk_stalls_until = 0.0
@@ -169,7 +170,7 @@ class SimNode:
         if isinstance(request, Compare):
             return Older({k: tag for k, tag in request.page if self.registers.get(k, EMPTY).tag < tag})
         if isinstance(request, Fetch):
-            keys = request.keys[: self._events.random.randint(1, PAGE_KEYS)]  # values may be large
+            keys = request.keys[: self._events.random.randint(1, PAGE_KEYS)]  # large values can shorten a page
             return Fetched(len(keys), [(k, self.registers[k]) for k in keys if k in self.registers])
         if isinstance(request, Merge):
             guard = request.guard
@@ -253,7 +254,7 @@ class SimNode:
         if isinstance(ask.request, Range):
             indexed = {*self.registers, *(() if "promises not listed" in self._controls else self.promises)}
             keys = sorted(key for key in indexed if key > ask.request.after)
-            page = keys[: self._events.random.randint(1, ask.request.limit)]  # values may be large
+            page = keys[: self._events.random.randint(1, ask.request.limit)]  # large values can shorten a page
             rows = {k: Reply(self.registers.get(k, EMPTY), self.promises.get(k, ""), "", self.clock()) for k in page}
             return Listed(EMPTY, rows=rows, more=page != keys)
         new = ask.request.register

@@ -1,4 +1,4 @@
-"""The simulated operator: sees nodes that do not vote and runs `holdfast repair` for them, killed now and then."""
+"""A simulated operator who runs `holdfast repair` on non-voting nodes. The repair is sometimes killed midway."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ROUND_TIMEOUT = 12.0
 
 
 class Operator:
-    """``kill`` aborts the running repair, but its requests in flight still arrive."""
+    """Watches for non-voting nodes and repairs them. ``kill`` aborts a repair, but requests in flight still arrive."""
 
     def __init__(
         self, region: str, nodes: dict[str, SimNode], events: Events, network: Network, controls: frozenset[str]

@@ -1,9 +1,11 @@
-"""The world of lease_world.py with failure detection (region/detection.py), short delays and one-way partitions.
+"""Extends lease_world.py with failure detection (region/detection.py), short delays and one-way partitions.
 
-Each link is the connections that one side opens. The partition changes once and then stays. Besides safety:
+Links are directional: cutting one blocks only the connections that its source opens. The set of cut links changes once
+and then stays fixed. In addition to safety, each run checks:
 
-* liveness: DEADLINE_SEC later one region serves, unless east is fenced or runs an older release;
-* accuracy: west replaces no region that it can see is fenced, and believes no report while a worker keeps its lease.
+- liveness: one region serves DEADLINE_SEC after that change, unless east is fenced or runs an older release;
+- accuracy: west never takes over if it can see that east is fenced, and never acts on a "no lease" report while a
+  worker in east still holds its lease.
 """
 
 from __future__ import annotations
@@ -37,7 +39,7 @@ DOWN = Status(False, "timeout")
 
 
 class PartitionWorld(World):
-    """Zones are named after their nodes. ``primaries`` and ``replicas``: the data on each node."""
+    """One seeded run. ``primaries`` and ``replicas`` hold each node's state. A zone has the same name as its node."""
 
     def __init__(self, seed: int, control: str = "") -> None:
         super().__init__(seed, control)
@@ -47,7 +49,7 @@ class PartitionWorld(World):
         self.leases = {zone: lease.Lease() for zone in NAMES}
         self.leased_since = dict.fromkeys(NAMES, 0.0)
         self.older = self.random.sample(NAMES, self.random.choice((0, 0, 0, 1, 2, 3)))
-        #: When each replica, and the witness, was last polled by an older worker.
+        #: When each replica, and the witness, was last polled by a worker that runs an older release.
         self.polled: dict[str, float] = {}
 
     def run(self) -> PartitionWorld:
@@ -65,7 +67,7 @@ class PartitionWorld(World):
         self.primaries[name] = replace(self.primaries[name], **fields)
 
     def zone(self, zone: str):
-        """A worker, a replicator and an agent of east."""
+        """Simulate one zone of east: its app worker, replicator and agent."""
         yield self.random.random()
         while True:
             reached = [target for target in (*NAMES, "witness") if (zone, target) not in self.cut]
@@ -92,7 +94,7 @@ class PartitionWorld(World):
             yield 1
 
     def report(self, name: str, held: bool) -> None:
-        """region_lease_report.lua."""
+        """Update or clear the node's "no lease" report, as region_lease_report.lua does."""
         now = self.clock_ms()
         first, last = self.primaries[name].no_lease or (now, now)
         if held and self.control != "lease holders leave the report":
@@ -124,7 +126,7 @@ class PartitionWorld(World):
         return [{"name": LEASED, "cmd": command, "idle": str(int(self.now - self.polled[server]))}]
 
     def detect(self, detector: detection.Detector) -> detection.Loss | None:
-        """One round of a standby agent."""
+        """Run one round of a standby agent's failure detection. Return the failure if it justifies a takeover."""
         own = {n: self.read(node, "replica") for n, node in self.replicas.items()}
         detector.observe(own, self.beat, 1)
         if self.paused or not detector.suspicious:
@@ -170,7 +172,7 @@ class PartitionWorld(World):
             self.problem = f"accuracy: west replaces a fenced region at {self.now:.1f}"
 
     def partition(self) -> set[tuple[str, str]]:
-        """Each kind of link is up, cut in part, or cut."""
+        """Choose random links to cut: none, some or all of each kind."""
         outbound = [(z, "witness") for z in NAMES], [(z, n) for z in NAMES for n in NAMES]
         inbound = [("replication", n) for n in NAMES], [("west", n) for n in NAMES]
         shares = [(links, self.random.choice((0, 0.6, 1, 1, 1))) for links in outbound]

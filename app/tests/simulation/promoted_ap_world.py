@@ -20,11 +20,11 @@ CONTROLS = {"copies under their old incarnation": (9, 100), "dead incarnation fo
 
 
 class PromotedApWorld(ApWorld):
-    """``copies``: each node's recent disk states, any of which may be its replica's state at the promotion."""
+    """An ApWorld with one promotion, which resets each node to one of its recent disk states, kept in ``copies``."""
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         super().__init__(seed, controls, trace, part="neither")
-        for collector in self.collectors:  # no collection: promotion rejects a replica that missed one
+        for collector in self.collectors:  # disable collection: a replica that missed one cannot be promoted
             collector.grace = 1 << 60
         self.copies: dict[str, list[State]] = {n: [] for n in self.names}
         self.new_sessions: set[int] = set()

@@ -26,7 +26,7 @@ CONTROLS = {
 
 
 class Settler(Operator):
-    """An operator who only settles the region, and is sometimes killed."""
+    """An operator who only settles the region (syncs the promoted nodes and makes them members). May be killed."""
 
     #: Delay settling, so that some reads run against unsettled nodes.
     not_before = 120.0
@@ -61,7 +61,7 @@ class PromotedWorld(CpWorld):
             self._fill(key, number, rnd.randint(1, 4))
 
     def _fill(self, key: str, number: int, versions: int) -> None:
-        """Give each node the key's versions up to a random lag. Only one node gets the latest."""
+        """Write each version of the key to a random subset of the nodes. Only one node gets the latest version."""
         rnd = self.random
         newest = None
         for version in range(1, versions + 1):
@@ -76,7 +76,7 @@ class PromotedWorld(CpWorld):
             self.history[key].append(Op(-0.8, -0.5, "write", identity))
 
     def _lose_disk(self) -> None:
-        """Crash a node instead. This world assumes that no disk is lost before settling."""
+        """Crash a node instead of wiping it. This world assumes that no disk is lost before the region has settled."""
         node = self.nodes[self.random.choice(self.names)]
         if node.up:
             self.events.fault("dies before settling" if node.guard.state == PROMOTED else "dies", node.name)

@@ -1,6 +1,6 @@
-"""A planned switchover's workers racing an operator, on nodes whose commands are delayed, reordered and lost.
+"""Simulates the workers of a planned switchover racing an operator. Commands to nodes are delayed, reordered and lost.
 
-Each node is the Status that it would show. ``keys`` counts the writes that it holds.
+A node is modelled by its Status alone, in which ``keys`` counts the writes that the node holds.
 """
 
 from __future__ import annotations
@@ -27,7 +27,10 @@ class Impatient(Switchover):
 
 
 class World:
-    """``connected``: no command is lost, no operator acts, and one worker survives."""
+    """One seeded switchover.
+
+    At least one worker survives. With ``connected``, no command is lost and no operator acts.
+    """
 
     def __init__(self, seed, control="", connected=False):
         self.random, self.control, self.connected = random.Random(seed), control, connected
@@ -75,7 +78,7 @@ class World:
             self.problem = "an acknowledged write is missing"
 
     def fence(self):
-        """`region fence`, at any time. Returns its epoch."""
+        """Simulate `region fence` at a random time, and return the epoch of the fence."""
         start, epoch = self.random.choice((0, 0, 8)) + self.random.uniform(0, 2), EPOCH + self.random.randrange(2)
         while self.now < start:
             yield Step.WAIT
@@ -86,7 +89,7 @@ class World:
         return epoch
 
     def unfence(self):
-        """`region open` or `region unfence --confirm`, unable to see the other region."""
+        """Fence, then simulate `region open` or `region unfence --confirm` while the other region is unreachable."""
         epoch = yield from self.fence()
         old, new = (yield Step.POLL_OLD), dict.fromkeys(self.names, DOWN)
         moves = to_unfence(old, new, "west", epoch, confirmed=True)
@@ -102,7 +105,7 @@ class World:
             self.promoted_by = "the operator"
 
     def drive(self, steps):
-        """Yields before each command to a node."""
+        """Run a procedure, yielding before each command to a node so that other actors can interleave."""
         result = None
         with suppress(StopIteration, RegionRefused):
             while True:
@@ -120,7 +123,7 @@ class World:
                         result[name] = self.execute(step, name)
 
     def execute(self, step, name):
-        """As region_move.lua and region_vote.lua do."""
+        """Apply one step to a node, as region_move.lua and region_vote.lua do."""
         node = self.old[name]
         if isinstance(step, Move) and name in step.guards and node.guard == step.seen[name].guard:
             if node.guard.state != FENCED:

@@ -1,4 +1,4 @@
-"""AP writes that fall back to another node over one-way slow links never beat a later write; and controls."""
+"""An AP write that falls back to another node never overwrites a later write, even over asymmetric slow links."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from ap_fallback_world import CONTROLS, FAULTS, WRITES, run
 from seeds import WANTED, explain, find_violation, run_seeds
 
 
-def test_an_abandoned_request_never_beats_a_later_write() -> None:
+def test_an_abandoned_request_never_overwrites_a_later_write() -> None:
     total = run_seeds(run, WANTED // 10)
     assert not total.problems, explain("ap-fallback", total)
     assert total.quiet < total.busy / 10

@@ -15,7 +15,8 @@ from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import SwapGuard
 
-#: About one seed in 500 needs the last resort. With 100 seeds or fewer, the bound of 1% would allow none.
+#: Run at least 150 seeds. About one in 500 ends in LAST_RESORT, and with 100 seeds or fewer a single such seed would
+#: exceed the test's limit of 1%.
 CHANGING_WANTED = max(150, WANTED * 5 // 100)
 
 
@@ -38,7 +39,10 @@ def test_negative_control(control: str) -> None:
 
 @pytest.mark.parametrize(("controls", "serving"), [((), 1), (("switch without a claim",), 2)])
 def test_only_one_of_two_concurrent_membership_switches_gets_a_majority(controls, serving) -> None:
-    """From four nodes one run goes to five and one to three. Each reaches just the nodes that it needs."""
+    """Two operators change a four-node region at once, one to five nodes and one to three.
+
+    Each change reaches only a bare majority of its new members.
+    """
     events = Events(0, False)
     guards = {n: Guard(MEMBER, REGION, n, 1, 1, n, recorded(FIVE[:4])) for n in FIVE[:4]}
     nodes = {n: SimNode(n, guards.get(n), events, frozenset()) for n in FIVE}

@@ -1,4 +1,4 @@
-"""Conditional writes, expiry and listing in any mix with plain operations; each rule has a control that must fail."""
+"""Conditional writes, expiry and listings mixed with plain operations. Each protocol rule has a negative control."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from seeds import WANTED, explain, find_violation, run_seeds
 
 #: Seeds per world. A short run needs few, because the scripted schedules cover the rare races.
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
-#: Events that must occur at least once per ten seeds: in every world, and then per world.
+#: Events that must occur more than once per ten seeds in every world. PER_WORLD adds events for individual worlds.
 EVERYWHERE = (
     *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
     *("plain write blocked", "read blocked", "expired value met", "listing"),
@@ -42,6 +42,6 @@ def test_negative_control(control: str) -> None:
 
 
 @pytest.mark.parametrize("control", sorted(SCENES))
-def test_a_scripted_race_is_linearizable_only_with_its_rule(control: str) -> None:
+def test_a_scripted_race_is_linearizable_unless_its_protocol_rule_is_disabled(control: str) -> None:
     assert play(control, frozenset()) is None
     assert play(control, frozenset({control})) is not None

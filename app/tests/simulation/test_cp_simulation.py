@@ -67,7 +67,7 @@ def test_the_same_seed_gives_the_same_result() -> None:
     assert run(7, frozenset()) == run(7, frozenset())
 
 
-def test_a_failing_seed_replays_by_the_printed_command() -> None:
+def test_the_printed_command_reproduces_a_failing_seed() -> None:
     _, output = find_violation("cp", run, "one-node reads", *CONTROLS["one-node reads"])
     problem, _, command = output.partition("\nreplay with a trace: ")
     root = Path(__file__).resolve().parents[3]
@@ -92,7 +92,7 @@ def test_a_fault_counts_only_once_it_takes_effect() -> None:
     assert Result(operations=LEAST_OPERATIONS, faults=events.faults).quiet
 
 
-def test_the_fast_checker_agrees_with_the_search() -> None:
+def test_the_fast_linearizability_checker_agrees_with_exhaustive_search() -> None:
     rnd = random.Random(1)
     disagreed = wrong = 0
     for _ in range(4000):

@@ -1,4 +1,4 @@
-"""Expired keys are collected early, and no replaced value returns; each rule has a control that must fail."""
+"""Collecting expired keys early never resurrects an overwritten value. Each safety rule has a negative control."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from seeds import WANTED, find_violation
 SEEDS = WANTED // 40 if WANTED >= 10_000 else 8
 
 
-def test_no_replaced_value_returns_and_every_expired_key_is_collected() -> None:
+def test_no_overwritten_value_reappears_and_every_expired_key_is_collected() -> None:
     seen: Counter[str] = Counter()
     for seed in range(SEEDS):
         result = run(seed, frozenset())

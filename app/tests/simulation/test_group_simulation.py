@@ -1,4 +1,7 @@
-"""Shows why requests may share a call only under the same guard: a lost disk's acknowledgement must not count."""
+"""Requests may be grouped into one call only if they expect the same guard.
+
+Otherwise a write could reach its quorum by counting the acknowledgement of a node that has since lost its disk.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +45,7 @@ class World:
         return self.call(name, GuardedRequest(guard(name, membership), "x", request))
 
     def call(self, name: str, step: GuardedRequest | Group) -> Reply | NotDone:
-        """The last answer, once it is on disk."""
+        """Send a request or group to a node, wait for the fsync, and return the reply to the last request."""
         replies: list[StepReply | tuple[StepReply, ...]] = []
         self.nodes[name].receive(step, "i0", replies.append)
         self.events.run(self.events.now + 10)

@@ -21,7 +21,10 @@ REQUESTS = {
 
 
 def contention(work, round_trip):
-    """32 clients: their share of 5xx, and their rate and the reader's p99 as multiples of the uncontended ones."""
+    """Run 32 clients on one key, and return (share of 5xx responses, relative throughput, relative read p99).
+
+    Throughput is relative to a single client, and the read p99 is relative to a key without writers.
+    """
     idle, one, many = (HotKeyWorld(round_trip).contend(work, count, 200 * round_trip) for count in (0, 1, 32))
     assert not any(worker._queues._keys for worker in many.workers)
     counts = many.counts
@@ -33,14 +36,14 @@ def contention(work, round_trip):
 
 
 @pytest.mark.parametrize(("work", "round_trip"), [(counter, 0.002), (counter, 0.03), (lock, 0.03)])
-def test_contention_costs_no_requests_and_little_throughput(work, round_trip):
+def test_contention_causes_almost_no_errors_and_costs_little_throughput(work, round_trip):
     failed, rate, read_p99 = contention(work, round_trip)
     assert failed < 0.005
     assert rate > 0.8
     assert read_p99 < 8
 
 
-def test_control_workers_that_do_not_give_way_collapse(monkeypatch):
+def test_negative_control_throughput_drops_if_workers_do_not_wait_for_other_ballots(monkeypatch):
     monkeypatch.setattr(proposer, "REREADS", 0)
     monkeypatch.setattr(queues, "PATIENCE_SEC", 0)
     assert contention(counter, 0.03)[1] < 0.8
@@ -53,7 +56,7 @@ def test_a_ballot_that_waits_for_slow_disks_is_not_pre_empted(monkeypatch):
     assert counts["done"] > 15
 
 
-def test_writes_that_all_succeed_share_ballots():
+def test_concurrent_writes_whose_conditions_hold_share_ballots():
     failed, rate, _read_p99 = contention(overwrite, 0.03)
     assert failed < 0.05
     assert rate > 5
@@ -72,7 +75,7 @@ def world_with_a_key(round_trip=0.03, dead_proposer=False):
 @pytest.mark.parametrize("round_trip", [0.001, 0.03, 0.1, 0.15, 0.2, 0.24])
 def test_the_next_request_closes_a_dead_proposers_promise_within_the_default_timeout(request_name, round_trip):
     world, cp = world_with_a_key(round_trip, dead_proposer=True)
-    world.random.random = lambda: 0.999  # the longest pauses
+    world.random.random = lambda: 0.999  # always choose the longest backoff
     assert world.run(partial(REQUESTS[request_name], cp)) == [True]
 
 
@@ -86,7 +89,7 @@ def test_one_ballot_decides_the_queue_in_order():
     assert (read.value, read.version, read.expires_ms) == (b"40", versions[-1], written[-1].expires_ms)
 
 
-def test_a_value_that_full_nodes_refuse_fails_no_other_request():
+def test_a_write_rejected_for_lack_of_memory_does_not_fail_a_queued_read():
     world, cp = world_with_a_key(dead_proposer=True)
     execute = world.execute
 
@@ -114,7 +117,7 @@ def test_the_queue_goes_on_when_its_first_request_raises(error):
     assert (type(first), second) == (error, True)
 
 
-def test_a_shared_value_counts_against_each_readers_budget():
+def test_a_value_read_in_a_shared_round_counts_against_the_readers_memory_budget():
     world, cp = world_with_a_key(dead_proposer=True)
     write = partial(cp.write, KEY, b"large", None, PRESENT)
     assert isinstance(world.run(write, partial(cp.read, KEY, lambda size: size < 5))[1], NoRoom)

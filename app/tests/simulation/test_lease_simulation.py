@@ -1,4 +1,4 @@
-"""Automatic failover never lets two regions acknowledge, and leaves one serving. Each of its rules is needed."""
+"""Automatic failover leaves one region serving, and never two at once. Each rule has a negative control."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A planned switchover ends with one region serving and no write lost; without any one of its rules it does not."""
+"""A planned switchover ends with one region serving and no write lost. Each rule has a negative control."""
 
 from collections import Counter
 
@@ -9,7 +9,7 @@ from switchover_world import CONTROLS, World
 SEEDS = max(300, WANTED // 10)
 
 
-def test_both_regions_never_serve_whatever_an_operator_does_meanwhile():
+def test_at_most_one_region_serves_when_an_operator_interferes_with_a_switchover():
     outcomes = Counter()
     for seed in range(SEEDS):
         world = World(seed).run()

@@ -1,7 +1,10 @@
-"""A fast checker for one register with unique values (Gibbons and Korach, "Testing Shared Memories", 1997).
+"""A fast linearizability checker for one register with unique values.
 
-Each value has a zone between the first end and the last start of the operations that have it. A history is linearizable
-if no read ends before its write starts, no two forward zones overlap, and no backward zone lies within a forward one.
+Source: Gibbons and Korach, "Testing Shared Memories", 1997.
+
+A value's "zone" is the time between the earliest end and the latest start of the operations that read or write it. The
+zone is forward if that end comes first, and backward otherwise. A history is linearizable if no read ends before its
+write starts, no two forward zones overlap, and no backward zone lies within a forward one.
 """
 
 from __future__ import annotations
@@ -13,7 +16,7 @@ from linearizability import INFINITY, Op
 
 
 def violation(history: Sequence[Op]) -> str | None:
-    """None if there is an order that explains every answer, otherwise what is wrong."""
+    """Return None if the history is linearizable, or else a description of the violation."""
     first_end: dict[str | None, float] = {None: -1.0}
     last_start: dict[str | None, float] = {None: -1.0}
     written: dict[str | None, float] = {None: -1.0}
@@ -21,7 +24,7 @@ def violation(history: Sequence[Op]) -> str | None:
     for op in history:
         if op.kind == "write":
             if op.end == INFINITY and op.value not in read:
-                continue  # it may have taken effect after everything else
+                continue  # an unread write with an unknown outcome can be ordered last
             if op.value in written:
                 return f"two writes of {op.value!r}: the test must write unique values"
             written[op.value] = op.start

@@ -101,7 +101,7 @@ def write(directory: Path, of: dict[str, Any] | str, lines: Lines | None = None)
 
 
 def dated(root: Path, day: str, **more: Any) -> Path:
-    """The directory of an evaluated drill that passed on that day."""
+    """Create and return the directory of an evaluated drill on ``day``. By default the drill passed."""
     times = {"started": f"{day}T10:00:00Z", "ended": f"{day}T10:02:00Z"}
     content = record(**times, measured=True, rto_seconds=19.5, rpo_seconds=0.4, lost_acked_writes=3) | more
     directory = root / f"{day.replace('-', '')}T100000Z-{content['runbook']}"
@@ -110,7 +110,10 @@ def dated(root: Path, day: str, **more: Any) -> Path:
 
 
 def year(root: Path) -> None:
-    """2025, with a failed drill, a quarter without one, an incident, and a damaged record of a weekly restore test."""
+    """Create the run records of 2025.
+
+    They include a failed drill, a quarter without a drill, an incident, and a corrupt record of a weekly restore test.
+    """
     for day, rto in (("2024-10-15", 20), ("2025-01-15", 22), ("2025-04-16", 45), ("2025-10-15", 14)):
         dated(root, day, rto_seconds=rto, operator_name="anna", operator_key="SHA256:" + "k" * 43)
     dated(root, "2025-04-15", verdict="failed", rto_seconds=40, targets={"rto_seconds": 30}, reasons=["RTO too long"])

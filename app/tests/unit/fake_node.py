@@ -31,7 +31,7 @@ def command(*words: str) -> bytes:
 
 
 class FakeNode:
-    """``clock``: the time on both the node and this machine."""
+    """Writes AOF files as Redis would, and backs them up. ``clock`` is the time for both the node and the backup."""
 
     def __init__(self, place: Path, clock: float = START) -> None:
         self.data, self.store, self.clock = place / "data", place / "store", clock
@@ -118,7 +118,7 @@ class FakeNode:
 
 
 def run(*arguments: object) -> tuple[int, list[dict[str, Any]]]:
-    """`holdfast backup ...`: exit code and events."""
+    """Run `holdfast backup` with the arguments, and return its exit code and the events that it printed."""
     out = io.StringIO()
     with mock.patch("holdfast.telemetry.logs.configure"), contextlib.redirect_stdout(out):
         code = cli.main(["backup", *map(str, arguments)])

@@ -1,7 +1,8 @@
-"""A checker for one register with unique values: is there an order of the operations that explains every answer?
+"""A linearizability checker for one register with unique values.
 
-Wing and Gong's search with memory of the states already tried. Where versions are given, each value has one, and they
-grow in that order. None is an absent key, and writing it is a delete.
+It uses Wing and Gong's search, and skips states that it has already tried. If operations carry versions, each value
+must have only one version, and versions must increase in the linearized order. None means an absent key, so writing
+None is a delete.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ ANYTHING, ANY_VALUE = "<anything>", "<any value>"
 
 @dataclass(frozen=True, slots=True)
 class Op:
-    """``kind``: read, write, or rejected for a write whose condition failed.
+    """One operation in a history. ``kind`` is "read", "write", or "rejected" for a write whose condition failed.
 
     ``end`` is INFINITY for writes of unknown outcome; such a write may take effect at any later time or never.
     """
@@ -36,7 +37,7 @@ class Op:
 
 
 def expiry(value: str, earliest: float) -> Op:
-    """A value that expires is deleted by a conditional write of unknown outcome."""
+    """Model the expiry of ``value`` as a conditional delete that takes effect any time from ``earliest``, or never."""
     return Op(earliest, INFINITY, "write", None, value)
 
 
@@ -55,7 +56,8 @@ def linearizable(history: list[Op]) -> bool:
         return False
     named = {None, *(op.expects for op in history)}
 
-    # States that need fewer optional writes come first, and make those that need more of them redundant.
+    # Try the states that use the fewest optional writes first. A state can then be skipped if it was already reached
+    # with a subset of its optional writes.
     queue = deque([(frozenset(range(len(certain))), None, frozenset[int]())])
     tried = defaultdict(list)
     while queue:

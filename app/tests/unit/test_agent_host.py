@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from holdfast.agent.host import Host
 
 
-def test_a_full_disk_blocks_a_takeover_before_the_claim(tmp_path, monkeypatch):
+def test_a_full_disk_is_reported_as_unwritable(tmp_path, monkeypatch):
     (tmp_path / "redis/db_g1").mkdir(parents=True)
     (tmp_path / "redis/db_g1/replication.conf").touch()
     host = Host(SimpleNamespace(host_directory=tmp_path, nodes={"db_g1": None}, local_nodes=["db_g1"], redis=None), 1)

@@ -33,14 +33,14 @@ NODES = ("a", "b", "c")
 GUARDS = {n: Guard(MEMBER, "lab", n, 1, 1, f"inc-{n}") for n in NODES}
 NOW, GRACE = 1_000_000, 1000
 OLDER, OLD, NEWER = (str(Version(1, ms, 0, "a")) for ms in (5000, 6000, 7000))
-#: Every node has applied 5 entries of each other one.
+#: Replication positions in which every node has applied 5 entries from each other node.
 KNOWN = {n: {o: Position(f"inc-{o}", 5, None) for o in NODES if o != n} for n in NODES}
 FINE = {n: NodeState(NOW, 5, 3, 3, KNOWN[n], ((OLD, "d"),)) for n in NODES}
 ROWS = (("k", OLD),)
 
 
 class Region:
-    """Fake nodes that answer each Look from ``looks``, and record all requests in ``asked``."""
+    """Fake nodes that answer each Inspect request from ``looks``, and record all requests in ``asked``."""
 
     def __init__(
         self, looks: dict[str, NodeState | Failed], other: Callable[[str, Step], StepReply] | None = None
@@ -154,13 +154,13 @@ def test_a_missing_tombstone_is_resent_unless_the_node_has_a_newer_write() -> No
     assert region.of(Send) == [Send(GUARDS["b"], 4, ROWS)]
 
 
-def test_a_mark_that_is_refused_ends_the_batch() -> None:
+def test_nothing_is_dropped_if_a_node_refuses_the_collection_mark() -> None:
     region = Region(dict(FINE), lambda n, s: Failed("late") if n == "c" and isinstance(s, Mark) else Done())
     assert region.run().reason is Reason.OVERTAKEN
     assert not region.of(Drop)
 
 
-def test_a_mark_is_above_all_others_even_when_clocks_are_behind() -> None:
+def test_a_new_collection_mark_exceeds_all_existing_marks_even_if_clocks_are_behind() -> None:
     region = Region(changed("b", mark=NOW + 7))
     assert region.run() == Collected(1)
     assert {s.mark for s in region.of(Mark) if isinstance(s, Mark)} == {NOW + 8}

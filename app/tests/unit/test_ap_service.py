@@ -48,7 +48,7 @@ class Nodes:
 
 
 def write(nodes: Nodes, *known: str) -> None:
-    """``known``: the nodes whose clock was read."""
+    """Write a key through ApService. Only the nodes in ``known`` have a clock reading, so only they get a deadline."""
     service = ApService(nodes, "a", 1.0, 1000, 500, latest=lambda n, _until: 5 if n in known else None)  # type: ignore[arg-type]
     service.write("k", b"v", Session())
 
@@ -60,7 +60,7 @@ def test_a_write_with_a_deadline_is_retried_on_another_node_after_a_lost_reply()
 
 
 def test_a_write_without_a_deadline_is_not_retried_after_a_lost_reply() -> None:
-    """The node could execute it minutes later, and override writes that other nodes acknowledged meanwhile."""
+    """The first node could execute the write minutes later, overwriting writes that others acknowledged meanwhile."""
     nodes = Nodes(a=LOST)
     with pytest.raises(OutcomeUnknown):
         write(nodes, "b", "c")
@@ -99,7 +99,7 @@ def test_a_session_read_never_switches_to_a_node_that_lacks_locally_visible_writ
     assert read(written, **(behind | {"c": read_reply("c", 1, a=1, b=1)})) == ("c", True)
 
 
-def test_a_session_with_a_dead_incarnation_still_reads_its_newer_writes() -> None:
+def test_a_session_that_wrote_to_a_lost_incarnation_still_reads_its_newer_writes() -> None:
     ended = Session({"a": ("before", 9), "b": ("inc-b", 1)}, frozenset({"b"}))
     assert read(ended, a=read_reply("a", 1), b=read_reply("b", 1)) == ("b", False)
     assert read(ended, a=read_reply("a", 1, b=1), b=read_reply("b", 1)) == ("a", False)

@@ -38,7 +38,7 @@ def test_a_truncated_file_is_scanned_up_to_its_last_complete_command(block, monk
         assert walk(FILE[:size]).end == max(e for e in ends if e <= size)
 
 
-def test_a_transaction_is_never_split_and_a_mark_inside_it_points_to_its_start():
+def test_a_transaction_is_never_split_and_a_timestamp_inside_it_points_to_its_start():
     head, inside = command("SET", "a", "1"), command("MULTI") + command("SET", "b", "1")
     data = head + inside + b"#TS:7\r\n" + command("SET", "c", "1") + command("EXEC")
     for size in range(len(head), len(data)):
@@ -54,7 +54,7 @@ TAIL = b"#TS:8\r\n" + command("SET", "c", "1")
 
 @pytest.mark.parametrize("block", [16, 17, 23, 64, 128, 200, 1 << 20])
 def test_exec_is_recognized_across_a_block_boundary(block, monkeypatch):
-    """Otherwise the following commands would count as part of the transaction."""
+    """If EXEC were missed, the commands after it would count as part of the transaction."""
     monkeypatch.setattr(aof_files, "BLOCK", block)
     whole = command("MULTI") + command("HSET", "cp:a", "t", "1") + command("HSET", "cp:a", "v", "2") + command("EXEC")
     for before in range(max(block, 130) if block < 1000 else 1):
@@ -71,7 +71,7 @@ def test_a_scan_resumes_from_the_end_of_the_previous_one():
     first = walk(FILE[:-5])
     second = walk(FILE, first.end)
     assert second.end == len(FILE)
-    assert (second.commands, second.unmarked) == (1, True)  # the mark was in the first part
+    assert (second.commands, second.unmarked) == (1, True)  # the first scan consumed this command's timestamp
 
 
 def test_a_value_larger_than_a_block_is_not_read(monkeypatch):
@@ -140,5 +140,5 @@ HEAD = b"REDIS0010\xfa\x09redis-ver\x067.0.15\xfa\x0aredis-bits\xc0\x40\xfa\x05c
         (b"", None),
     ],
 )
-def test_the_creation_time_of_a_base_is_read_from_its_header(head, made):
+def test_the_creation_time_of_a_base_file_is_read_from_its_header(head, made):
     assert aof_files.base_created_at(head) == made

@@ -45,11 +45,11 @@ def test_time_is_ambiguous_after_a_backward_clock_step_until_the_clock_catches_u
     assert doubt(SECOND - 300, SECOND + 1) is None
 
 
-def test_without_timestamps_the_time_since_the_last_mark_is_ambiguous():
+def test_writes_without_timestamps_make_the_time_since_the_last_timestamp_ambiguous():
     assert doubt(SECOND - 301, SECOND - 301) == (SECOND - 301, NOW)
     assert doubt(None, None) == (SINCE, NOW)
     assert doubt(None, None, sets=()) == (NOW - 601, NOW)
-    # The last mark is from the second of the last backup, but the file was modified much later.
+    # The last AOF timestamp is as old as the last backup, but the file was modified much later.
     assert doubt(SECOND - 300, SECOND - 300) == (SECOND - 300, NOW)
     assert doubt(SECOND - 300, SECOND - 300, written=NOW - 298) is None
 
@@ -61,7 +61,7 @@ def node(tmp_path: Path) -> FakeNode:
 
 @pytest.mark.parametrize("restarted", [False, True])
 def test_after_a_backward_clock_step_every_restore_is_correct_or_refused(node: FakeNode, restarted: bool):
-    """After an hour of writes and backups the clock steps back 50 minutes. Both continue until it has caught up."""
+    """After an hour, the clock steps back 50 minutes. Writes and backups continue until the clock has caught up."""
     ran: list[tuple[int, float, str]] = []  # order, clock, key
 
     def pass_five_minutes() -> None:
@@ -112,7 +112,7 @@ def collect_at(node: FakeNode, uptime: float, boot: str = "b"):
 
 
 def test_a_backward_clock_step_is_detected_from_the_uptime(node: FakeNode):
-    """The clock is still past the last backup and all marks, because nothing was written while it was fast."""
+    """Only the uptime reveals this step: the clock is still later than the last backup and every AOF timestamp."""
     node.write("a")
     collect_at(node, 1000)
     node.clock += 300
@@ -143,7 +143,7 @@ def test_the_ambiguous_range_grows_with_the_time_since_the_last_backup(node: Fak
     assert collect_at(node, 4000, "another start").doubt[0] == pytest.approx(node.clock - 4000 - 900)
 
 
-def test_a_decreasing_mark_makes_the_range_ambiguous(node: FakeNode):
+def test_a_decreasing_aof_timestamp_makes_the_time_range_ambiguous(node: FakeNode):
     """Redis restarted after the clock stepped back, and the clock has since caught up."""
     node.write("a")
     node.collect()
@@ -191,7 +191,9 @@ def test_a_backup_that_would_fill_the_disk_is_refused(tmp_path: Path, monkeypatc
     assert collect.run()[0].pieces[0].bytes == 156
 
 
-def test_low_disk_space_drops_the_links_to_retired_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_low_disk_space_drops_the_hard_links_to_files_that_redis_deleted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
     directory = tmp_path / "data" / "appendonlydir"
     directory.mkdir(parents=True)
     for number in (1, 2):

@@ -44,7 +44,7 @@ def test_a_corrupt_aof_is_reported_and_backups_continue(node: FakeNode):
         node.keys_at(int(node.clock) - 5)  # the damage may hide writes after "b"
     with pytest.raises(Refused, match="incomplete"):
         node.keys_at(None)
-    # After an AOF rewrite, new times are restorable again.
+    # Points in time after an AOF rewrite can be restored again.
     node.begin_rewrite()
     node.clock += 1
     node.end_rewrite()
@@ -62,7 +62,7 @@ def test_a_corrupt_aof_is_reported_and_backups_continue(node: FakeNode):
     assert not node.collect().facts["damaged"]
 
 
-def test_a_retired_file_that_was_not_read_to_its_end_is_kept(node: FakeNode):
+def test_a_file_that_redis_deleted_is_kept_until_it_is_fully_backed_up(node: FakeNode):
     node.write("a")
     node.append(command("SET", "b", "1")[:-4])
     node.begin_rewrite()
@@ -94,7 +94,7 @@ def test_a_partly_read_file_is_kept_after_a_new_timeline_starts(node: FakeNode):
     assert not (node.store / "held" / line).exists()
 
 
-def test_a_damaged_set_affects_only_its_own_time_range(node: FakeNode):
+def test_a_damaged_backup_set_affects_only_its_own_time_range(node: FakeNode):
     seconds = []
     for number in range(5):
         node.write(f"k{number}")
@@ -120,7 +120,7 @@ def test_a_damaged_set_affects_only_its_own_time_range(node: FakeNode):
         done, events = run(name, "--store", node.store)
         assert done == code
         assert [e["path"] for e in events if e["event"] == "BACKUP_DAMAGED"] == [str(paths[4])]
-    # Prune keeps the damaged set's files, so recovering the set is enough.
+    # Pruning keeps the data files of a damaged backup set, so repairing its JSON file makes it restorable again.
     prune = ("prune", "--store", node.store, "--keep-hours")
     assert run(*prune, (time.time() - seconds[2] + 5) / 3600)[1][-1]["sets"] == 0
     paths[4].write_bytes(whole)

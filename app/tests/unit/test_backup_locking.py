@@ -23,7 +23,7 @@ def node(tmp_path: Path) -> FakeNode:
 
 
 def test_prune_waits_for_a_running_census(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
-    """Otherwise it would delete the census file before the set that refers to it is written."""
+    """A concurrent prune would delete the census file, because no backup set refers to that file yet."""
     node.write("a")
     node.collect()
     node.clock += 5
@@ -73,7 +73,7 @@ def test_a_resynced_replica_is_refused_until_its_aof_is_rewritten(node: FakeNode
         node.collect()
     assert "aof_rewrite_in_progress:0" in refusal.value.fix
     following.unlink()
-    node.collect()  # so is an ordinary rewrite
+    node.collect()  # an ordinary AOF rewrite does not block a backup
 
 
 def test_the_directory_or_address_of_another_node_is_refused(tmp_path: Path):
@@ -86,11 +86,11 @@ def test_the_directory_or_address_of_another_node_is_refused(tmp_path: Path):
     (tmp_path / ".node-id").write_text("db_g2\n")
     with pytest.raises(Refused, match="belongs to db_g2"):
         facts.check_identity("db_g1", tmp_path)
-    facts.facts["role"] = "slave"  # its guard is its primary's
+    facts.facts["role"] = "slave"  # a replica has its primary's guard, so the name in it is not checked
     facts.check_identity("db_g2", tmp_path)
 
 
-def test_collect_keeps_few_marks_in_memory(node: FakeNode):
+def test_a_brief_load_of_backup_sets_keeps_only_the_last_aof_timestamp(node: FakeNode):
     for _ in range(300):
         node.clock += 1
         node.write("k")

@@ -20,7 +20,10 @@ WRITE, MARK = 10, 4
 
 
 class Node:
-    """A model node with numbered writes. ``ran``: the time of each. ``content``: incr -> [(end offset, write)]."""
+    """A model of a node and its backups, in which writes are numbered.
+
+    ``ran`` holds the time of each write. ``content`` maps each incremental AOF file to [(end offset, write number)].
+    """
 
     def __init__(self, rng: random.Random, watched: float) -> None:
         self.rng, self.watched, self.now = rng, watched, START + 0.5
@@ -34,7 +37,7 @@ class Node:
         self.last_mark, self.count, self.rewriting = 0, 0, 0
         self.listed: list[str] = []
         self._open()
-        # The state of the backup.
+        # The remaining attributes model the backup store.
         self.held: set[str] = set()
         self.line, self.lines = "", 0
         self.seen: list[tuple[str, str | None, tuple[str, ...]]] = []
@@ -81,7 +84,7 @@ class Node:
             self.look()
 
     def look(self) -> None:
-        """Model aof_hold.Hold.take."""
+        """Record the node's current AOF files, as AofLinks.take does by hard-linking them."""
         files = {*self.listed, *([self.base] if self.base else [])}
         if not files & self.held:
             self.lines += 1
@@ -188,11 +191,11 @@ def test_a_set_with_missing_entries_never_gives_a_wrong_restore(field):
                 except Refused:
                     differ += 1
             node.sets[number] = backup
-    assert differ or field in ("bases", "seen")  # an older base or the next manifest can substitute
+    assert differ or field in ("bases", "seen")  # an older base file or the next manifest can replace the entry
 
 
-def test_the_model_notices_a_wrong_cut(monkeypatch):
-    """Control: with marks one second off, plans are wrong and the model says so."""
+def test_negative_control_the_model_detects_an_aof_cut_at_the_wrong_offset(monkeypatch):
+    """Shift every AOF timestamp by one second, which must produce wrong plans."""
     node = simulate(3)
     for number, backup in enumerate(node.sets):
         later = tuple(replace(p, marks=tuple((s + 1, o) for s, o in p.marks)) for p in backup.pieces)
@@ -210,7 +213,7 @@ def test_a_damaged_base_is_replaced_by_an_older_one():
     assert node.holds(other) == node.holds(plan)
 
 
-def test_planning_loads_all_marks_only_for_the_piece_that_is_cut():
+def test_planning_loads_all_timestamps_only_for_the_aof_piece_that_it_truncates():
     looked: list[Piece] = []
     lost = 0
     for seed in range(6):
@@ -231,7 +234,7 @@ def test_planning_loads_all_marks_only_for_the_piece_that_is_cut():
             assert len(looked) <= asked
             lost += plan.as_json() != backup_plan.choose(brief, to).as_json()
         looked.clear()
-    assert lost  # negative control: the highest marks alone give wrong plans
+    assert lost  # negative control: using only each piece's latest timestamp gives wrong plans
 
 
 def test_restoring_newest_includes_every_write():
@@ -289,7 +292,7 @@ def test_pruning_keeps_the_last_complete_backup_if_the_newest_is_incomplete():
 
 
 def test_pruning_keeps_the_set_that_records_the_end_of_a_needed_file():
-    """That set holds nothing else: a rewrite started, and had not finished long after the cutoff."""
+    """The second backup set has no data. It only records that a rewrite, still unfinished, closed an AOF file."""
     node = Node(random.Random(1), 1.0)
     node.write()
     node.collect()
@@ -313,7 +316,7 @@ def _line(begins: float, base_created: int, marks: tuple[tuple[int, int], ...], 
 
 
 def test_after_an_in_place_restore_each_time_maps_to_one_timeline():
-    """The newer timeline contains old marks from the restored data, which must not be used for those times."""
+    """The newer timeline inherits old AOF timestamps from the restored data, but must not be used for those times."""
     older = _line(START, START, ((START + 1, 0), (START + 10, 500)), START + 20)
     younger = _line(START + 30, START, ((START + 1, 0), (START + 5, 400), (START + 35, 600)), START + 40)
     sets = [older, younger]
@@ -324,14 +327,14 @@ def test_after_an_in_place_restore_each_time_maps_to_one_timeline():
         backup_plan.choose(sets, START + 25)
 
 
-def test_a_future_dated_mark_does_not_extend_a_timeline_that_has_ended():
+def test_a_future_aof_timestamp_does_not_extend_a_timeline_that_has_ended():
     older = _line(START, START, ((START + 1, 0), (START + 500, 500)), START + 20)
     younger = _line(START + 30, START, ((START + 35, 600),), START + 40)
     with pytest.raises(Refused):
         backup_plan.choose([older, younger], START + 100)
 
 
-def test_pruning_keeps_a_set_whose_ambiguous_range_passes_the_cutoff():
+def test_pruning_keeps_a_set_whose_ambiguous_range_extends_into_the_retention_period():
     node = simulate(9)
     first = node.sets[0]
     limit = node.now - 3

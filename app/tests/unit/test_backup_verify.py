@@ -1,4 +1,4 @@
-"""`holdfast backup verify`: choosing the census and comparing keys with it, without a real Redis."""
+"""`holdfast backup verify`: choosing a census (a backup's list of keys) and checking a restore against it."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def verdict(
     row = census.Row(key.encode(), "00000001.0000000000000001.a", kind, "c")
     monkeypatch.setattr(backup_verify, "ScratchNode", lambda _directory: Restored(version))
     monkeypatch.setattr(backup_verify.censuses, "rows", lambda *_what: iter([row]))
-    # The old chain's heartbeat is newer than the restored one, and must be ignored.
+    # The old timeline's heartbeat is newer than the restored data's heartbeat, and must be ignored.
     sets = [
         backup_with_census(OLD, START + 7000, str(int(START + 7000) * 1000)),
         backup_with_census(NEW, START + 7290, str(int(START) * 1000)),
@@ -90,7 +90,7 @@ def test_an_ap_version_dated_after_the_restore_time_fails(tmp_path: Path, monkey
     for good in (
         verdict(tmp_path, monkeypatch, "ap:a", early, to),
         verdict(tmp_path, monkeypatch, "ap:a", at, to, newest=True),
-        verdict(tmp_path, monkeypatch, "cp:a", at, to),  # CP tags are not checked as times
+        verdict(tmp_path, monkeypatch, "cp:a", at, to),  # the time in a CP tag is not checked
     ):
         assert (good.wrong_count, good.younger) == (0, 1)
 
@@ -135,7 +135,8 @@ def test_verify_refuses_a_directory_restored_to_a_different_time(tmp_path: Path,
     result = json.loads((into / "restored.json").read_text())
     assert (result["moment"], result["line"]) == (to, node.sets()[0].listing[0])
     verify = ("verify", "--store", node.store, "--directory", into, "--to")
-    assert "no census" in run(*verify, moments.format_time(to))[1][-1]["why"]  # so the time check passed
+    # Failing on the missing census shows that the check of the restore time passed.
+    assert "no census" in run(*verify, moments.format_time(to))[1][-1]["why"]
     for other in (moments.format_time(to + 10), "newest"):
         code, events = run(*verify, other)
         assert code == 4

@@ -1,4 +1,4 @@
-"""Ballots: the decisions that a random history rarely reaches. Whole histories: tests/simulation."""
+"""Edge cases of CP ballots that random histories rarely reach. tests/simulation checks whole histories."""
 
 import pytest
 
@@ -47,12 +47,12 @@ def test_a_value_expires_by_the_slowest_clock_of_the_majority(clocks, value):
     assert prepared(None, Register(tag(1), "v e=50", b"old"), clocks)[2].value == value
 
 
-def test_a_deadline_counts_from_the_fastest_clock_of_the_majority():
+def test_a_ttl_starts_from_the_fastest_clock_of_the_majority():
     assert kinds.parse(prepared(Change(b"new", 10), Register(tag(1), "v", b""), (7, 40))[2].kind).expires_ms == 50
 
 
 @pytest.mark.parametrize(("certain", "verdict"), [(True, Verdict.NO_QUORUM), (False, Verdict.UNKNOWN)])
-def test_nothing_was_written_only_if_every_node_certainly_refused(certain, verdict):
+def test_a_failed_ballot_is_no_quorum_only_if_every_node_definitely_refused(certain, verdict):
     proposer, ballot, _ = prepared(Change(b"new"), Register(tag(1), "v", b"old"))
     for node in NODES:
         ballot.on_reply(node, 2, NotDone("oom", certain or node != "c"))
@@ -60,7 +60,7 @@ def test_nothing_was_written_only_if_every_node_certainly_refused(certain, verdi
     assert proposer.queue[0].result.verdict is verdict
 
 
-def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
+def test_a_collection_floor_never_starts_a_ballot_in_data_format_1():
     held = Register(tag(1), "v", b"old")
     write, read = Write(NODES, 1, "1" * 28, "v", b"new"), Read(NODES)
     for operation in (write, read):
@@ -75,7 +75,7 @@ def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
 @pytest.mark.parametrize(
     ("found", "clock", "seals"), [(tag(1), NOW, True), (tag(2), NOW, False), (tag(1), NOW + SEAL_SKEW_MS + 1, False)]
 )
-def test_a_seal_requires_an_unchanged_register_and_an_accurate_clock(found, clock, seals):
+def test_sealing_an_expired_key_requires_an_unchanged_register_and_an_accurate_clock(found, clock, seals):
     proposer, writer = queued(Proposal(None, tag(1), seal=True)), "1" * 28
     for _attempt in range(2):
         ballot = begin(proposer)

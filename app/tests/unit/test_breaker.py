@@ -19,7 +19,7 @@ def test_opens_when_every_second_call_fails() -> None:
     assert not breaker.allows()
 
 
-def test_stays_closed_below_the_threshold_and_below_half() -> None:
+def test_stays_closed_if_failures_are_too_few_or_less_than_half_of_the_calls() -> None:
     few = make()
     for i in range(4):
         few.record(False, i * 0.1)
@@ -79,7 +79,7 @@ def test_an_open_breaker_allows_one_trial_per_interval_and_closes_on_success() -
     ]
 
 
-def test_late_outcomes_of_ordinary_calls_do_not_move_an_open_breaker() -> None:
+def test_late_call_results_do_not_close_an_open_breaker() -> None:
     breaker = make()
     for _ in range(5):
         breaker.record(False, 1.0)
@@ -88,7 +88,7 @@ def test_late_outcomes_of_ordinary_calls_do_not_move_an_open_breaker() -> None:
     assert breaker.state is State.OPEN
 
 
-def test_forced_open_sends_nothing_until_its_time_is_over() -> None:
+def test_forced_open_blocks_all_calls_until_the_override_expires() -> None:
     breaker = make()
     breaker.force(State.OPEN, 1.0, 11.0)
     assert (breaker.state, breaker.allows()) == (State.OPEN, False)

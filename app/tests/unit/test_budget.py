@@ -10,7 +10,7 @@ import pytest
 from holdfast.server.budget import DEFAULT_LIMIT_BYTES, Budget, container_limit
 
 
-def test_large_holders_leave_room_for_smaller_ones() -> None:
+def test_large_reservations_leave_room_for_smaller_ones() -> None:
     budget: Budget[int] = Budget(100)
     assert [budget.take(holder, 25) for holder in range(5)] == [True, True, True, False, False]
     assert budget.take(5, 10)
@@ -28,7 +28,7 @@ def test_a_value_larger_than_the_budget_is_admitted_only_when_alone() -> None:
     assert budget.take("second", 500)
 
 
-def test_holders_are_evicted_only_when_room_is_needed() -> None:
+def test_reservations_are_evicted_only_when_room_is_needed() -> None:
     evicted: list[str] = []
     budget: Budget[str] = Budget(100, lambda holder: holder == "stalled" and not evicted.append(holder))
     assert budget.take("stalled", 40)

@@ -1,4 +1,4 @@
-"""Released command and option names keep working, and mean the same as their plain aliases."""
+"""Command and option names from earlier releases still work, and mean the same as their newer aliases."""
 
 import pytest
 

@@ -20,7 +20,7 @@ def at(**ahead: float) -> dict[str, Reading]:
 
 
 @pytest.mark.parametrize("asker", [-5000, 0, 12345])
-def test_the_callers_own_clock_cancels_out(asker: int) -> None:
+def test_the_offset_of_a_node_does_not_depend_on_the_callers_clock(asker: int) -> None:
     assert offset("n1", at(n1=1000 - asker, n2=-asker, n3=-asker), DRIFT) == 1000
     assert offset("n2", at(n1=1000 - asker, n2=-asker, n3=10 - asker), DRIFT) is None, "the others disagree"
 
@@ -51,7 +51,7 @@ def test_the_offset_is_unknown_without_two_precise_and_agreeing_references() -> 
     assert offset("n1", at(n1=0, n2=0, n3=1, n4=4000, n5=4001), DRIFT) is None, "two against two"
 
 
-def test_one_bad_clock_among_the_others_does_not_count() -> None:
+def test_one_bad_reference_clock_does_not_affect_the_offset() -> None:
     assert offset("n1", at(n1=3, n2=0, n3=0, n4=0, n5=9000), DRIFT) == 3
     assert offset("n5", at(n1=3, n2=0, n3=0, n4=0, n5=9000), DRIFT) == 9000
 

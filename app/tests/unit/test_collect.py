@@ -1,4 +1,8 @@
-"""Floors, vouching and batches of collection, one decision at a time. Under faults: tests/simulation."""
+"""Individual decisions in CP tombstone collection. tests/simulation covers faults.
+
+A node that lacks a key refuses to store it with a tag up to the node's collection floor, because the key may have been
+deleted and collected. It accepts the store once a member "vouches" for the tag by showing that it still holds it.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +40,7 @@ def refused(batch: str) -> Floored:
 
 
 def reading() -> tuple[Read, int]:
-    """A read that found OLD on a and nothing on b, and has sent its stores."""
+    """Return a read and its phase number. It found OLD on node a and nothing on b, and has sent its write-backs."""
     read = Read(NODES)
     read.start()
     read.on_reply("a", 1, Reply(VALUE_OLD))
@@ -51,7 +55,7 @@ def sent(send: Send | None) -> Send:
     return send
 
 
-def test_a_member_that_still_holds_the_value_vouches_for_a_node_that_refused_it() -> None:
+def test_a_refused_write_back_succeeds_once_a_member_vouches_for_the_value() -> None:
     read, phase = reading()
     ask = sent(read.on_reply("b", phase, refused("batch 1")))
     assert ask.to == ("a",)
@@ -79,7 +83,7 @@ def test_a_read_restarts_when_the_vouching_member_no_longer_holds_the_tag(now: s
     assert read.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_a_floor_refusal_of_a_tombstone_is_not_an_acknowledgement() -> None:
+def test_a_tombstone_refused_below_the_floor_does_not_count_as_acknowledged() -> None:
     read = Read(NODES)
     read.start()
     read.on_reply("a", 1, Reply(Register(OLD, TOMBSTONE, None)))
@@ -100,7 +104,7 @@ def test_an_acknowledgement_that_arrives_during_vouching_counts() -> None:
 
 
 class Fake:
-    """Nodes that hold ``registers``; ``change`` is called before each round."""
+    """Fake nodes that hold ``registers``. ``run`` collects one batch, and calls ``change`` before each round."""
 
     def __init__(self, registers: dict[str, dict[str, tuple[str, str]]], locked: str = "") -> None:
         self.registers, self.batch = registers, dict.fromkeys(NODES, locked)
@@ -189,7 +193,7 @@ def test_losing_a_lock_before_the_second_check_aborts_the_batch(at: int) -> None
     assert fake.batch == {"a": "", "b": "another", "c": ""}
 
 
-def test_a_foreign_lock_is_respected_until_it_may_be_taken_over() -> None:
+def test_the_lock_of_another_batch_blocks_collection_unless_it_is_taken_over() -> None:
     fake = Fake(everywhere(), locked="dead")
     assert fake.run().busy == "dead"
     assert fake.registers == everywhere()

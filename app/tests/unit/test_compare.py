@@ -37,7 +37,7 @@ def ap(ago: int, origin: str = "a", content: str = "1", kind: str = "v", replace
 
 
 def node_states(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> dict[str, NodeState]:
-    """Node c is behind by ``lag``; None: it never caught up."""
+    """Return node states in which node c lags by ``lag`` ms, or has never caught up if ``lag`` is None."""
     found = {}
     for node in NAMES:
         late = lag if node == "c" else 0
@@ -104,7 +104,7 @@ def test_ap_differences_are_classified_by_cause(
     assert cause_of("ap", *copies, **known) == message
 
 
-def test_a_version_that_was_replaced_is_not_the_newest() -> None:
+def test_a_version_replaced_by_a_restamp_does_not_count_as_the_newest() -> None:
     future = ap(-MINUTE)
     now = ap(MINUTE, replaced=future.version)
     found = classify("ap", {"a": now, "b": now, "c": future}, node_states(), NAMES, 500)

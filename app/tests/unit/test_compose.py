@@ -31,7 +31,7 @@ def test_no_secret_reaches_a_containers_environment() -> None:
     assert "read_only: true" in text
 
 
-def test_every_secret_of_the_example_is_a_placeholder_the_script_asks_for() -> None:
+def test_every_secret_in_env_example_is_a_placeholder_that_make_secrets_reads() -> None:
     example = (APP / ".env.example").read_text(encoding="utf-8")
     script = (APP / "compose/make-secrets.sh").read_text(encoding="utf-8")
     for name in ("SECRET_KEY", "REDIS_PASSWORD", "READ_TOKEN", "WRITE_TOKEN", "ADMIN_TOKEN"):
@@ -70,7 +70,7 @@ def test_env_file_parsing_tolerates_boms_crlf_quotes_and_spaces(tmp_path: Path) 
     assert {name for name, env in others.items() if make_secrets(tmp_path / name, env) != wanted} == set()
 
 
-def test_the_containers_can_read_what_is_mounted_from_a_private_checkout(tmp_path: Path) -> None:
+def test_containers_can_read_their_mounts_from_a_checkout_made_with_umask_077(tmp_path: Path) -> None:
     make_secrets(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode())
     mounted = set(re.findall(r"(?:\./|file: )([\w./]+)(?::/|})", (APP / "compose.yaml").read_text(encoding="utf-8")))
     assert {"compose/redis", ".secrets/api_tokens"} <= mounted

@@ -56,22 +56,23 @@ def test_pure_modules_import_no_io(module: str) -> None:
     assert not found & {"flask", "redis", "socket", "time", "random", "secrets", "os", "logging"}
 
 
-def test_only_link_imports_redis() -> None:
+def test_only_the_link_module_imports_redis() -> None:
     users = [p for p in PACKAGE.rglob("*.py") if re.search(r"^(from|import) redis\b", p.read_text(), re.M)]
     assert users == [PACKAGE / "nodes/link.py"]
 
 
-def test_each_script_is_loaded_complete_and_has_its_shebang() -> None:
+def test_every_lua_script_loads_with_a_shebang_and_its_includes_expanded() -> None:
     for path in (PACKAGE / "nodes/lua").glob("[a-z]*.lua"):
         script = scripts.load(path.stem)
         assert script.source.startswith(b"#!lua")
-        # Only scripts that must run on a node that cannot write are declared read-only, since replicas run those too.
+        # The no-writes flag also lets a script run on a replica. So only the scripts that must work on a node that
+        # cannot write may have it.
         reading = path.stem in ("region_compare_page", "region_compare_some")
         assert (b"no-writes" in script.source.split(b"\n")[0]) == reading
         assert b"-- include" not in script.source
 
 
-def test_all_series_exist_from_the_start() -> None:
+def test_all_metric_series_exist_before_the_first_request() -> None:
     metrics = Metrics("cp", ("db_g1", "db_g2"))
     text = metrics.exposition().decode()
     for operation in ("read", "write", "delete"):
@@ -93,7 +94,7 @@ def test_hash_token_prints_a_digest_and_rejects_short_tokens(
 
 
 @pytest.mark.parametrize("command", ["serve", "replicate", "bootstrap"])
-def test_bad_settings_stop_the_start_with_one_line(
+def test_bad_settings_abort_startup_with_a_one_line_error(
     command: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     for name in ("APP_MODE", "REGION", "NODES"):

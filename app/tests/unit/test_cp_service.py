@@ -28,7 +28,7 @@ class Nodes:
     def __init__(self, polls: int) -> None:
         self.guards, self.left = GuardBook("east", NAMES), polls
         self.held = {name: Guard(MEMBER, "east", name, 1, 1, "") for name in ("b", "c")}
-        for name in NAMES:  # a is remembered as it was last seen
+        for name in NAMES:  # includes node a, whose guard was cached before it went down
             self.guards.learn(name, Guard(MEMBER, "east", name, 1, 1, ""))
 
     def answering(self, name: str) -> bool:

@@ -83,7 +83,7 @@ def test_a_digest_round_trips_and_other_formats_are_rejected() -> None:
     assert Digest.unpack(made.pack().replace(b" 2 ", b" ", 1)) is None, "one made before values were hashed"
 
 
-def test_cycles_follow_the_clock_and_slow_scans_skip_some() -> None:
+def test_digest_cycles_follow_the_clock_and_are_skipped_when_scans_are_slow() -> None:
     assert next_cycle(60_000 * 7 + 5, 60_000, 6, 10_000) == 7
     assert next_cycle(60_000 * 7 + 5, 60_000, 7, 10_000) is None
     assert next_cycle(60_000 * 7 + 5, 60_000, 4, 61_000) == 6
@@ -108,7 +108,7 @@ def test_an_entry_is_missing_only_if_the_remote_one_wins() -> None:
     assert {m.bucket for m in found} == {7}
 
 
-def test_an_entry_is_not_due_while_replication_may_still_deliver_it() -> None:
+def test_a_missing_entry_is_not_repaired_while_replication_may_still_deliver_it() -> None:
     cutoff, lag, up = 1_000_000, 10_000, dict.fromkeys(("n1", "n2", "n3"), True)
     entry = version(900_000, "n2")
 
@@ -126,7 +126,10 @@ def test_an_entry_is_not_due_while_replication_may_still_deliver_it() -> None:
 
 
 def busy(seed: int, lag_ms: int, look_at_cursor: bool) -> int:
-    """Writes on n2 that reach n1 up to 300 ms later; every second both are compared. Returns the false findings."""
+    """Simulate two busy, healthy nodes, and return how many entries are wrongly reported as missing.
+
+    Writes on n2 reach n1 up to 300 ms later, and the nodes are compared every second.
+    """
     rng = random.Random(seed)
     here: dict[bytes, Version] = {}
     there: dict[bytes, Version] = {}

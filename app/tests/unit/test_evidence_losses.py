@@ -1,4 +1,4 @@
-"""Every lost write counts, the RPO target limits the loss window, and older records still open."""
+"""How drill reports count lost writes and check the loss window against the RPO target, also for older records."""
 
 from __future__ import annotations
 
@@ -24,7 +24,9 @@ from holdfast.probe.records import Layout
         pytest.param({"cp": [9], "ap": [14]}, 5, 0.99, id="across the fault and both modes"),
     ],
 )
-def test_the_rpo_target_limits_the_loss_window(tmp_path: Path, lost: dict, window: float, rpo: float) -> None:
+def test_a_drill_fails_if_its_loss_window_exceeds_the_rpo_target(
+    tmp_path: Path, lost: dict, window: float, rpo: float
+) -> None:
     log = good("cp", "ap", lost=lost, gap=(15, 18))
     for target, expected in ((window - 0.1, 3), (window, 0)):
         link = record(fault={"kind": "link", "at": at(10)}, targets={"rpo_seconds": target})
@@ -35,7 +37,9 @@ def test_the_rpo_target_limits_the_loss_window(tmp_path: Path, lost: dict, windo
 
 
 @pytest.mark.parametrize("after", [0, 40])
-def test_an_older_record_has_a_window_only_without_losses_after_the_fault(tmp_path: Path, after: int) -> None:
+def test_an_older_record_has_a_loss_window_only_if_no_write_was_lost_after_the_fault(
+    tmp_path: Path, after: int
+) -> None:
     figures = {"rto_seconds": 9, "rpo_seconds": 0.5, "lost_acked_writes": 3, "lost_acked_after_fault": after}
     write(tmp_path / "run", record(measured=True, **figures))
     assert f">{3 + after}<" in index_page(runs(tmp_path), 0)

@@ -26,7 +26,7 @@ KNOWN = set(
 
 
 class Page(HTMLParser):
-    """Elements, attributes, and the text that is shown."""
+    """Parses an HTML page into its tags, attributes and visible text. ``check`` fails on unsafe markup."""
 
     def __init__(self, source: str) -> None:
         super().__init__()
@@ -144,7 +144,7 @@ def test_a_report_shows_the_verdict_results_timeline_and_phases(tmp_path: Path) 
     ("drill", "verdict"),
     [(True, "? Failed: not measured"), (False, "✓ Passed")],
 )
-def test_without_a_probe_a_drill_is_shown_as_failed_and_another_run_as_passed(
+def test_without_a_probe_log_a_drill_is_shown_as_failed_but_a_real_run_as_passed(
     tmp_path: Path, drill: bool, verdict: str
 ) -> None:
     write(tmp_path / "d", record(drill=drill))
@@ -219,7 +219,7 @@ def test_metrics_report_the_latest_passed_drill_and_any_later_failure(tmp_path: 
         assert re.fullmatch(r'# (HELP|TYPE) \w+ .+|\w+(\{runbook="\w+"\})? [\d.]+', line), line
 
 
-def test_a_record_that_says_passed_but_was_never_measured_is_no_success(tmp_path: Path, capsys: Any) -> None:
+def test_an_unmeasured_drill_is_not_a_success_even_if_its_record_says_passed(tmp_path: Path, capsys: Any) -> None:
     write(tmp_path / "20260301T100000Z-x", record(rto_seconds=1.0, rpo_seconds=0))
     assert main(["evidence", "metrics", str(tmp_path)]) == 0
     got = values(capsys.readouterr().out)

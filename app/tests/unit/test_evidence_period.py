@@ -1,4 +1,4 @@
-"""`holdfast evidence period`: gaps to the day, and no record left out."""
+"""`holdfast evidence period` reports gaps in drill coverage with exact dates, and accounts for every run record."""
 
 from __future__ import annotations
 
@@ -53,13 +53,13 @@ def test_a_quarter_without_a_drill_is_reported_as_a_gap(tmp_path: Path) -> None:
         {"runbook": "restore_drill", "drill": False, "arguments": {"host": "a1"}},
     ],
 )
-def test_failed_or_partial_tests_do_not_close_a_gap(tmp_path: Path, change: dict[str, Any]) -> None:
+def test_failed_or_partial_tests_do_not_count_towards_coverage(tmp_path: Path, change: dict[str, Any]) -> None:
     dated(tmp_path, "2025-06-01", **change)
     assert [gap["days"] for gap in report(tmp_path)["gaps"]] == [365, 365]
 
 
 @pytest.mark.parametrize("runbook", ["zone_drill", "dr_failback"])
-def test_scheduled_drills_close_a_gap(tmp_path: Path, runbook: str) -> None:
+def test_zone_and_failback_drills_count_towards_drill_coverage(tmp_path: Path, runbook: str) -> None:
     dated(tmp_path, "2025-01-01", runbook=runbook)
     assert report(tmp_path)["gaps"][0]["from"] == "2025-04-04"
 
@@ -88,14 +88,14 @@ def test_a_period_beyond_the_monitors_retention_is_marked_incomplete(
 
 
 @pytest.mark.parametrize(("by", "kind"), [(AGENT, "incident"), (DRILL, "other")])
-def test_an_automatic_failover_is_an_incident_unless_drilled(tmp_path: Path, by: str, kind: str) -> None:
+def test_an_automatic_failover_is_an_incident_unless_a_drill_triggered_it(tmp_path: Path, by: str, kind: str) -> None:
     note = {"at": 1_750_000_000, "agent": "west/db_g1", "from": "east", "silence_seconds": 6, "plan": []}
     agent_record.write(tmp_path, Record(CLAIMED, "west", 2, 11, by, json.dumps(note)), 1_750_000_008)
     assert [(run["kind"], run["seconds"]) for run in report(tmp_path)["runs"]] == [(kind, 14)]
 
 
 def test_records_from_every_release_are_readable(tmp_path: Path) -> None:
-    """The file has a failed run as each release's callback wrote it, and a drill as that release evaluated it."""
+    """released_records.jsonl has two records written by each release: a failed run and an evaluated drill."""
     for day, line in enumerate(Path(__file__).with_name("released_records.jsonl").read_text().splitlines(), 1):
         (run := tmp_path / str(day)).mkdir()
         (run / "record.json").write_text(line.replace(json.loads(line)["started"][:10], f"2025-01-0{day}"))
@@ -104,7 +104,7 @@ def test_records_from_every_release_are_readable(tmp_path: Path) -> None:
     assert [(run["covers"], run["lost_writes"], run["rpo"]["at_least"]) for run in runs[1::2]] == [(True, 2, True)] * 3
 
 
-def test_the_future_is_not_reported(tmp_path: Path) -> None:
+def test_a_future_start_date_is_rejected_and_a_future_end_date_becomes_today(tmp_path: Path) -> None:
     command, later = ["evidence", "period", str(tmp_path), "--out", str(tmp_path)], "9999-12-31"
     assert main([*command, "--from", later]) == 2
     assert main([*command, "--from", "2025-01-01", "--to", later]) == 3

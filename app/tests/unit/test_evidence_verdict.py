@@ -25,7 +25,7 @@ def good(*modes: str, lost: dict[str, list[int]] | None = None, gap: tuple[float
 
 
 def test_a_drill_within_its_targets_passes_with_the_expected_rto(tmp_path: Path) -> None:
-    """Written at 1 to 9, refused 10 to 15, written from 16: the gap is from the fault at 10 to 16.01."""
+    """Writes fail from second 10 to 15. The RTO runs from the fault at 10 s to the next acknowledgement at 16.01 s."""
     code, result = run_report(write(tmp_path / "d", record(), good()))
     assert code == 0
     assert (result["verdict"], result["run_verdict"], result["measured"], result["reasons"]) == (
@@ -52,7 +52,7 @@ def test_writes_lost_before_and_after_the_fault_are_counted_separately(tmp_path:
     assert result["rto_seconds"] == pytest.approx(6.01), "16 survived"
 
 
-def test_a_write_that_was_lost_ends_no_outage(tmp_path: Path) -> None:
+def test_an_acknowledged_write_that_was_lost_does_not_end_an_outage(tmp_path: Path) -> None:
     _, result = run_report(write(tmp_path / "d", record(), good(lost={"cp": [16, 17, 18]})))
     assert result["rto_seconds"] == pytest.approx(19.01 - 10)
     assert (result["rpo_seconds"], result["lost_acked_writes"], result["lost_acked_after_fault"]) == (0, 0, 3)
@@ -85,7 +85,7 @@ def test_a_missed_goal_is_shown_but_does_not_fail_the_drill(tmp_path: Path) -> N
     assert page.count("✓ met") == 3
 
 
-def test_targets_are_15_and_5_minutes_when_none_are_given(tmp_path: Path) -> None:
+def test_the_default_targets_are_an_rto_of_15_minutes_and_an_rpo_of_5(tmp_path: Path) -> None:
     result = record()
     del result["targets"]
     assert run_report(write(tmp_path / "d", result, good()))[1]["targets"] == {"rto_seconds": 900, "rpo_seconds": 300}
@@ -134,7 +134,7 @@ def test_an_outage_that_lasts_to_the_end_fails_regardless_of_the_target(tmp_path
 
 
 def test_a_second_outage_at_the_end_fails_too(tmp_path: Path) -> None:
-    """The longest gap has ended, yet nobody is served at the end."""
+    """The longest outage is over, but writes are failing again when the probe stops."""
     lines = Lines()
     for number in range(1, 41):
         lines.write(number, float(number), "no_quorum" if 10 <= number < 23 or number > 30 else "ok")
@@ -144,14 +144,14 @@ def test_a_second_outage_at_the_end_fails_too(tmp_path: Path) -> None:
 
 
 def test_a_probe_that_ends_during_the_outage_does_not_count_as_recovered(tmp_path: Path) -> None:
-    """The last surviving write is close enough to the end (``Report.patience``), but precedes the fault."""
+    """The last surviving write is within ``Report.patience`` of the probe's end, but was made before the fault."""
     lines = verified(ended(probe(seconds=16, gap=(10, 99)), 17.0))
     code, result = run_report(write(tmp_path / "d", record(), lines))
     assert (code, result["measured"]) == (3, True)
     assert result["reasons"] == ["CP: some clients had not recovered when the probe ended"]
 
 
-def test_a_stale_read_fails_unless_its_write_was_lost(tmp_path: Path) -> None:
+def test_a_stale_read_fails_the_drill_unless_the_write_it_missed_was_lost(tmp_path: Path) -> None:
     lines = probe()
     lines.read(8, 0, 20.0)
     verified(ended(lines))
@@ -200,7 +200,7 @@ def test_a_failed_runbook_keeps_its_verdict_despite_good_measurements(tmp_path: 
 
 
 @pytest.mark.parametrize(("lines", "code"), [(good(), 0), (good(gap=(10, 99)), 3), (ended(probe()), 4)])
-def test_report_with_running_evaluates_without_writing_files(
+def test_the_running_option_evaluates_a_drill_without_writing_files(
     tmp_path: Path, capsys: Any, lines: Lines, code: int
 ) -> None:
     """A running runbook's record has the verdict "interrupted"."""
@@ -320,12 +320,15 @@ def test_short_stalls_and_small_clock_steps_are_tolerated(tmp_path: Path, lines:
 
 
 def test_a_client_must_have_been_served_shortly_before_the_fault(tmp_path: Path) -> None:
-    """At rate 1 and timeout 3 the window is 8 s. With the fault at 10, a write at 2.01 is in it; 1.01 is not."""
+    """With 1 write/s and a 3 s timeout, a write must succeed in the 8 s before the fault at 10 s.
+
+    A write acknowledged at 2.01 s qualifies, but one at 1.01 s does not.
+    """
     assert run_report(write(tmp_path / "d", record(), good(gap=(3, 16))))[0] == 0
     assert run_report(write(tmp_path / "e", record(), good(gap=(2, 16))))[0] == 4
 
 
-def test_a_run_that_is_no_drill_keeps_its_verdict_without_a_probe(tmp_path: Path) -> None:
+def test_a_non_drill_run_keeps_its_verdict_without_a_probe_log(tmp_path: Path) -> None:
     code, result = run_report(write(tmp_path / "d", record(drill=False)))
     assert (code, result["verdict"], result["measured"], result["rto_seconds"]) == (0, "passed", False, None)
     assert run_report(write(tmp_path / "e", record(drill=False, verdict="failed")))[0] == 3

@@ -25,7 +25,7 @@ CONFIG = config()
 
 
 def fully_parsed(data: bytes) -> tuple[str, str, dict[str, str], bytes, bytes, bool]:
-    """Method, target, headers, body, what follows, and whether the connection may go on, as gunicorn sees them."""
+    """Parse ``data`` with gunicorn, and return (method, target, headers, body, remaining bytes, keep-alive)."""
     parser = RequestParser(CONFIG, iter([data]), ("127.0.0.1", 1))
     request = next(parser)
     body = request.body.read()
@@ -44,7 +44,7 @@ def assert_same(data: bytes) -> Head | None:
     return head
 
 
-def test_plain_requests_are_simple() -> None:
+def test_ordinary_requests_take_the_fast_path() -> None:
     head = assert_same(PLAIN)
     assert head is not None
     assert (head.method, head.target, head.length, head.keep) == ("GET", "/read/k", 0, True)
@@ -89,7 +89,7 @@ LEFT_TO_THE_PARSER = [
 
 
 @pytest.mark.parametrize("data", LEFT_TO_THE_PARSER)
-def test_everything_else_is_left_to_the_parser(data: bytes) -> None:
+def test_unusual_or_malformed_requests_fall_back_to_gunicorns_parser(data: bytes) -> None:
     assert simple(data) is None
 
 

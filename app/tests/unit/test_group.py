@@ -25,7 +25,7 @@ def query(key: str, replies: list | None = None, **changes) -> Member:
 
 
 def sent(*members: Member) -> list[Command]:
-    """The commands for requests that wait together. Later commands are appended."""
+    """Queue the requests together, and return the commands sent. Any later resends are appended to the same list."""
     commands: list[Command] = []
     grouper = Grouper(lambda _node, command: commands.append(command))
     for member in members:
@@ -39,7 +39,7 @@ def sizes(commands: list[Command]) -> list[int]:
     return [command.requests for command in commands]
 
 
-def test_each_node_gets_one_call_and_each_member_its_own_part() -> None:
+def test_each_node_gets_one_call_and_each_request_gets_its_part_of_the_reply() -> None:
     replies = []
     calls = sent(query("1", replies, to=("a", "b"), deadline=2.0), query("2", replies, to=("a", "b")))
     for call, guard in zip(calls, OURS.values(), strict=True):
@@ -49,7 +49,7 @@ def test_each_node_gets_one_call_and_each_member_its_own_part() -> None:
     assert replies == [("1", "b", [b"t1", b"v", b"x"]), ("2", "b", [b"t2", b"d", b""])]
 
 
-def test_a_call_that_fails_counts_against_its_node_once_for_each_member() -> None:
+def test_a_failed_call_counts_as_one_breaker_failure_per_grouped_request() -> None:
     breaker, [call] = Breaker(5, 10, 2, 0), sent(*map(query, "12345"))
     call.watcher = lambda outcome, calls: breaker.record(False, 0, outcome.reason, calls)
     call.end(Failed("reset", False))
@@ -65,7 +65,7 @@ def test_a_request_that_a_node_defers_is_resent_alone_to_that_node() -> None:
 
 
 @pytest.mark.parametrize("outcome", [Failed("timeout", False), Failed("oom", True), Answer([b"GUARD", b""])])
-def test_a_failed_call_fails_all_its_members_without_a_retry(outcome) -> None:
+def test_a_failed_call_fails_all_its_requests_without_a_retry(outcome) -> None:
     replies = []
     calls = sent(query("1", replies), query("2", replies))
     calls[0].done(outcome)

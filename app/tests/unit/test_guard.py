@@ -29,7 +29,7 @@ def book(*guards: Guard | None) -> GuardBook:
     return guard_book
 
 
-def test_a_majority_of_members_votes() -> None:
+def test_members_vote_if_they_form_a_majority() -> None:
     guard_book = book(guard("a"), guard("b"), None)
     assert guard_book.config() == (1, 1)
     assert set(guard_book.voters()) == {"a", "b"}
@@ -70,7 +70,7 @@ def test_an_unreachable_node_does_not_hide_an_epoch_raise() -> None:
     assert not guard_book.raising(lambda node: node == "a"), "no raise gives this one a majority"
 
 
-def test_only_a_recovering_node_of_this_region_and_epoch_is_sent_stores() -> None:
+def test_a_recovering_node_is_sent_stores_only_in_the_current_region_epoch() -> None:
     guard_book = book(guard("a"), guard("b"), guard("c", state=RECOVERING))
     assert guard_book.healing("c") == guard("c", state=RECOVERING)
     assert guard_book.healing("a") is None
@@ -78,7 +78,7 @@ def test_only_a_recovering_node_of_this_region_and_epoch_is_sent_stores() -> Non
     assert guard_book.healing("c") is None
 
 
-def test_a_higher_region_epoch_fences_until_a_majority_has_it() -> None:
+def test_a_higher_region_epoch_fences_the_region_until_a_majority_reaches_it() -> None:
     guard_book = book(guard("a"), guard("b"), guard("c"))
     guard_book.learn("c", guard("c", 2, 1, FENCED))
     assert guard_book.fenced()
@@ -136,7 +136,7 @@ def test_replicas_and_copies_of_another_region_are_a_standby() -> None:
     assert book(None, None, None).withheld() is None
 
 
-def test_the_other_region_at_a_higher_epoch_fences() -> None:
+def test_a_region_is_fenced_when_the_other_region_has_a_higher_epoch() -> None:
     guard_book = book(*(guard(n, 2) for n in NODES))
     assert not guard_book.learn_peer_epoch(0)
     guard_book.learn_peer_epoch(2)
@@ -175,7 +175,7 @@ def test_a_split_brain_closes_both_regions_until_one_has_a_higher_epoch() -> Non
     assert guard_book.withheld() == "standby"
 
 
-def test_a_node_that_waits_to_be_confirmed_does_not_count() -> None:
+def test_an_unconfirmed_node_does_not_vote() -> None:
     guard_book = book(*(guard(n) for n in NODES))
     assert guard_book.hold_back("a", True)
     assert not guard_book.hold_back("a", True)
@@ -203,7 +203,7 @@ def test_a_node_with_a_different_recorded_membership_does_not_vote() -> None:
     assert guard_book.withheld() == "fenced"
 
 
-def test_nodes_without_a_recorded_membership_vote_unless_another_node_contradicts_the_list() -> None:
+def test_nodes_without_a_recorded_membership_vote_unless_another_node_records_a_different_one() -> None:
     guard_book = book(*(guard(n) for n in NODES))
     assert set(guard_book.voters()) == set(NODES)
     assert not guard_book.lacks_record("a"), "no voter has a membership to copy"
@@ -221,7 +221,7 @@ def test_a_newly_recorded_membership_counts_as_a_change() -> None:
     assert not guard_book.learn("a", listing("a", *NODES))
 
 
-def test_nodes_is_compared_with_the_latest_recorded_membership() -> None:
+def test_the_nodes_setting_is_compared_with_the_latest_recorded_membership() -> None:
     old, new = listing("a", *NODES), listing("b", *NODES, "d", epoch=2)
     assert recorded_by([old, None, new, guard("c", 9)]) == "a,b,c,d"
     assert membership_mismatch([old, new], ("d", "c", "b", "a")) == ""

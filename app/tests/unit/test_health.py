@@ -33,7 +33,10 @@ EAST = {node: copy(node) for node in NAMES}
 def diagnose_west(
     west: dict[str, Status], east: dict[str, Status], log_tail: str = "", **probes: str
 ) -> tuple[str, dict[str, Finding]]:
-    """Diagnose from the host of west's node a, whose log ends with ``log_tail``. Keys are "CODE" or "CODE node"."""
+    """Run the diagnosis on the host of west's node a, whose log ends with ``log_tail``.
+
+    Return the summary and the findings, keyed by "CODE" or "CODE node".
+    """
     sides = RegionView("west", west, HOSTS, probes, {"a": log_tail}), RegionView(other_name("west", east), east, HOSTS)
     summary, findings = diagnose(*sides)
     return summary, {" ".join(filter(None, (f.code, f.labels.get("node")))): f for f in findings}
@@ -224,7 +227,7 @@ def test_a_healthy_report_is_one_line_and_names_what_was_not_checked() -> None:
 
 
 @pytest.mark.parametrize("qualifier", ["", "on fd00::1", "if this persists", "when east is back", "after raising it"])
-def test_each_finding_is_a_block_with_wrapped_prose_and_a_whole_command(qualifier: str) -> None:
+def test_a_finding_wraps_its_text_but_keeps_its_command_on_one_line(qualifier: str) -> None:
     command = f"deploy -i {'long/' * 30} -e '{{reason: on fire: twice}}'"
     down = detected("NodeDown", "word " * 90 + "x" * 300, f"{qualifier}: {command}".removeprefix(": "), 60.0, node="a")
     report = Report("west serves; " * 40, (down, down))
@@ -248,7 +251,7 @@ def test_the_html_page_contains_the_whole_report() -> None:
     assert "verdict passed" in health_page(Report("west serves", ()), 0)
 
 
-def test_page_dash_prints_only_html_to_stdout(
+def test_a_dash_as_the_page_path_prints_only_html_to_stdout(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     reports = {"hosts": {"h1": Report("west serves", ()).as_json()}}
@@ -353,7 +356,7 @@ def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Sta
     assert "dr_failover" not in report.text(0)
 
 
-def test_a_lost_region_hides_only_what_it_explains() -> None:
+def test_a_lost_region_suppresses_only_the_alerts_that_it_causes() -> None:
     disk = alert("DiskFills", region="west", instance="w1")
     assert without_symptoms([*EAST_IS_OFF, disk], {}) == [EAST_IS_OFF[0], disk]
     assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "it is only cut off"
@@ -376,7 +379,7 @@ def test_no_failover_is_suggested_without_a_region_to_take_over(other: RegionVie
     assert all(f.severity == "critical" and f.next.endswith(next) for f in findings)
 
 
-def test_it_is_critical_when_no_host_reports_unless_a_monitor_sees_them() -> None:
+def test_losing_all_host_reports_is_critical_unless_a_monitor_still_sees_the_hosts() -> None:
     nobody = dict.fromkeys(("e1", "e2", "w1"))
     report = merge_reports(nobody, Report("", (), ("no monitors",)), REGIONS, {"w1": "No route\nto host"})
     assert [(f.code, f.labels["region"]) for f in report.findings] == [("RegionUnseen", r) for r in ("east", "west")]
@@ -409,7 +412,7 @@ def test_placeholders_in_commands_are_filled_in_from_the_deployment() -> None:
 
 
 def test_reports_are_combined_with_the_standard_library_alone() -> None:
-    """A control machine with the package has no Redis or Prometheus client. -S hides all installed packages."""
+    """A pip-installed control machine has no Redis or Prometheus client. `python -S` simulates that."""
     done = subprocess.run(
         [sys.executable, "-S", "-m", "holdfast", "health", "--of-hosts", "--page", "-"],
         input=json.dumps({"hosts": {"h1": Report("west serves", ()).as_json()}}),

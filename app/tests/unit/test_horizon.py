@@ -1,4 +1,7 @@
-"""The horizon of early collection under wrong clocks and other states that tests/simulation does not reach."""
+"""The collection horizon: the time up to which expired keys may be garbage-collected early.
+
+Covers wrong clocks and other states that tests/simulation does not reach.
+"""
 
 from dataclasses import replace
 
@@ -16,7 +19,7 @@ NOW = 10_000_000
 
 
 def taken(primary=None, replica=None):
-    """A checkpoint, with these changes to one node and its replica."""
+    """Take a checkpoint of a healthy region, after overriding fields of node b and of its replica."""
     replicas = {n: node(n, MEMBER, role="replica", heartbeat_ms=NOW) for n in NAMES}
     nodes = {n: Progress(replicas[n].guard, NOW, f"zone-1{LEASE_SUFFIX}", "f" * 16, 0) for n in NAMES}
     nodes["b"], replicas["b"] = replace(nodes["b"], **primary or {}), replace(replicas["b"], **replica or {})
@@ -53,7 +56,7 @@ def test_a_checkpoint_is_bounded_by_the_slowest_replica():
     [((1, 200, 200), 90), ((1, 199, 199), 0), ((1, 9000, 199), 0), ((2, 200, 200), 0), ((1, 50, 50), 0)],
     ids=["aged", "young", "one fast clock", "new region epoch", "clocks stepped back"],
 )
-def test_a_checkpoint_ages_by_the_slowest_clock_within_its_epoch(now, cp_ms):
+def test_a_checkpoint_becomes_the_horizon_after_the_grace_on_the_slowest_clock_in_the_same_epoch(now, cp_ms):
     assert advance([Checkpoint(1, 100, 90)], Checkpoint(*now), 100)[0].cp_ms == cp_ms
 
 

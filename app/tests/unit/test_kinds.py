@@ -1,4 +1,4 @@
-"""The stored kind and its attributes."""
+"""Parsing and formatting of an entry's stored kind: value or tombstone, with an optional expiry time and lineage."""
 
 import pytest
 

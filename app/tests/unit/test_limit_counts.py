@@ -16,7 +16,7 @@ GUARD = Guard("member", "lab", "n", 1, 1, "i")
 
 
 class FakeNodes:
-    """Three nodes that answer at once. ``lose_answers``: the node counts, its answer is lost."""
+    """Three fake nodes that reply immediately. With ``lose_answers``, they update the counter but the reply is lost."""
 
     def __init__(self) -> None:
         self.names = ("a", "b", "c")
@@ -95,7 +95,7 @@ def test_a_lost_answer_counts_nothing_twice_and_another_node_takes_over() -> Non
     assert known(two, "x") == 14
 
 
-def test_without_nodes_the_local_count_goes_on() -> None:
+def test_counting_continues_locally_while_all_nodes_are_down() -> None:
     nodes = FakeNodes()
     nodes.down = set(nodes.names)
     one = make(nodes)
@@ -109,7 +109,7 @@ def test_without_nodes_the_local_count_goes_on() -> None:
 
 
 class Clocks:
-    """A wall clock and a monotonic one; ``step`` moves the first alone."""
+    """Fake wall and monotonic clocks. ``advance`` moves both, and ``step`` moves only the wall clock."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.wall, self.monotonic = 1_000_000.0, 500.0
@@ -180,7 +180,7 @@ def test_a_window_repeated_after_a_clock_step_starts_from_zero(clocks: Clocks) -
     assert one.ends("x") - clocks.wall == pytest.approx(600, abs=1)
 
 
-def test_names_do_not_show_the_client_and_differ_by_secret() -> None:
+def test_counter_keys_hide_the_client_address_and_depend_on_the_secret() -> None:
     nodes = FakeNodes()
     for secret in (b"s" * 32, b"t" * 32):
         counts = make(nodes, secret)
@@ -204,7 +204,7 @@ def small(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("small")
-def test_many_addresses_fill_neither_memory_nor_nodes() -> None:
+def test_local_and_shared_counters_stay_bounded_under_a_flood_of_addresses() -> None:
     one = make(FakeNodes())
     flood(one, range(200))
     assert len(one._counts) == len(one._addresses) == 50

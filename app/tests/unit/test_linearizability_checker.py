@@ -1,4 +1,4 @@
-"""The checker of conditional histories, on cases whose answer is known and against a search of all orders."""
+"""Tests the linearizability checker on histories with known verdicts, and against a brute-force search."""
 
 from itertools import permutations
 from random import Random

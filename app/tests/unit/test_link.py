@@ -60,7 +60,7 @@ def ask(link: NodeLink, seconds: float, *args: str | bytes) -> Answer | Failed:
     return box.get(timeout=60)
 
 
-def test_a_batch_is_sent_under_its_own_deadline(node: Node) -> None:
+def test_a_batch_does_not_inherit_the_timeout_of_the_previous_one(node: Node) -> None:
     link = link_to(node)
     link.start()
     assert ask(link, 30.0, "PING") == Answer(b"OK")

@@ -1,4 +1,4 @@
-"""Batches that overlap on one connection. The test is the node, and decides when each reply leaves."""
+"""Several batches in flight on one connection. Each test plays the Redis node, and controls when replies are sent."""
 
 import queue
 import socket
@@ -82,14 +82,14 @@ def test_one_batch_can_time_out_alone_and_its_late_reply_is_discarded(wire):
     assert wire.results(1) == {"b": Answer(2)}
 
 
-def test_a_broken_connection_leaves_every_batch_uncertain_and_repeats_none(wire):
+def test_a_broken_connection_fails_all_batches_with_an_unknown_outcome_and_no_retry(wire):
     wire.send("a")
     wire.send("b")
     wire.node.close()
     assert wire.results(2) == dict.fromkeys("ab", Failed("reset", False))
 
 
-def test_a_hanging_node_is_sent_no_more_and_loses_its_connection(wire, monkeypatch):
+def test_a_hung_connection_gets_no_more_commands_and_is_replaced(wire, monkeypatch):
     monkeypatch.setattr(link, "OVERLAP_UNTIL_SEC", 0.0)
     wire.send("a", 1.0)
     wire.submit("b")

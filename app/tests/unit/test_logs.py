@@ -21,7 +21,7 @@ def lines(out: io.StringIO) -> list[dict[str, object]]:
     return [json.loads(line) for line in out.getvalue().splitlines()]
 
 
-def test_a_hostile_key_stays_one_line_and_no_level_silences_the_audit(stream: io.StringIO) -> None:
+def test_an_audit_entry_stays_on_one_line_and_ignores_the_log_level(stream: io.StringIO) -> None:
     Audit("s" * 32, False).record("CP_COMMIT", key='a\r\n{"event":"FORGED"}\u2028', client="10.0.0.1")
     logs.event(logs.LOG, logging.WARNING, "NOT_LOGGED")
     assert stream.getvalue().count("\n") == 1
@@ -40,5 +40,5 @@ def test_pseudonyms_are_stable_and_hide_keys_and_addresses(stream: io.StringIO) 
     assert audit.hide("a") != Audit("t" * 32, True).hide("a")
 
 
-def test_keys_of_different_purposes_differ() -> None:
+def test_keys_derived_for_different_purposes_differ() -> None:
     assert derive_key("s" * 32, "one") != derive_key("s" * 32, "two")

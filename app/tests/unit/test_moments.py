@@ -1,4 +1,4 @@
-"""Timestamps as logs, records and other tools print them."""
+"""Parsing of timestamps in the formats that Holdfast and other tools print."""
 
 import pytest
 
@@ -37,7 +37,7 @@ def test_every_timestamp_format_that_holdfast_writes_can_be_parsed():
         "Fri May 1 12:14:59 2026 +0200",  # git log
         "Fri, 01 May 2026 10:14:59 GMT",  # HTTP
         "01/May/2026:10:14:59 +0000",  # access logs
-        "20260501T101459Z-roll_back",  # a run
+        "20260501T101459Z-roll_back",  # the directory name of a runbook run
         "1777630499",
         "@1777630499",
         "1777630499.75",

@@ -15,7 +15,7 @@ def test_position_round_trip() -> None:
     assert Position.parse("inc x 1") is None
 
 
-def test_staleness_is_lag_and_unknown_is_not_zero() -> None:
+def test_staleness_is_the_replication_lag_or_none_if_the_lag_is_unknown() -> None:
     peers = {"b": Position("i", 1, 900), "c": Position("i", 1, None)}
     lags = staleness("a", NODES, peers, 1000)
     assert lags == {"b": 100, "c": None}
@@ -44,7 +44,7 @@ def test_a_gap_or_a_new_incarnation_triggers_a_full_merge(
     assert next_action(cursor, incarnation, head, sequences) is expected
 
 
-def test_trim_only_behind_the_slowest_known_peer() -> None:
+def test_the_outbox_is_trimmed_only_up_to_what_every_peer_has_acknowledged() -> None:
     assert trim_point("i", [Position("i", 9, 1), Position("i", 4, 1)]) == 4
     assert trim_point("i", [Position("i", 9, 1), None]) == 0
     assert trim_point("i", [Position("i", 9, 1), Position("old", 99, 1)]) == 0
@@ -61,7 +61,7 @@ def test_unmet_names_the_origins_whose_session_writes_are_missing() -> None:
     assert unmet(session, "a", "ia", 3, {"b": Position("dead", 9, 1)}) == {"b"}
 
 
-def test_gaps_are_detected_from_a_batchs_first_last_and_count() -> None:
+def test_gaps_are_detected_from_the_size_and_sequence_range_of_a_batch() -> None:
     cursor = Position("i", 4, None)
     assert next_action(cursor, "i", 9, between(5, 7, 3)) is Next.APPLY
     assert next_action(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "one is missing in between"

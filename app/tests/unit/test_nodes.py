@@ -1,4 +1,4 @@
-"""What a node's answers mean for its breaker."""
+"""How a node's replies and failures affect its circuit breaker."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def ask(nodes: Nodes, node: str, outcome: Answer | Failed, times: int) -> list[A
     return got
 
 
-def test_a_full_node_refuses_and_its_breaker_stays_closed(nodes: Nodes) -> None:
+def test_out_of_memory_errors_do_not_open_the_breaker(nodes: Nodes) -> None:
     """A full node still serves reads, which an open breaker would block."""
     assert ask(nodes, "a", Failed("oom", True), 50) == [Failed("oom", True)] * 50
     status = nodes.breakers["a"].status(time.monotonic())

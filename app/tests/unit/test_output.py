@@ -47,7 +47,7 @@ class Pipe:
         os.close(fd)
 
     def read_all(self, out: Output) -> bytes:
-        """Everything that was written and held."""
+        """Drain the pipe and the buffer of ``out``, and return all the bytes."""
         got, more = b"", b"-"
         while not out.flush() or more:
             more = self.read()
@@ -71,7 +71,7 @@ def out(request: pytest.FixtureRequest, pipe: Pipe, monkeypatch: pytest.MonkeyPa
 
 
 def fill(out: Output, stream: str = "audit", limit: int = 40_000) -> int:
-    """Write numbered lines until no request may begin or something is dropped; how many were written."""
+    """Write numbered lines until the output is blocked or drops a line. Return how many were written."""
     dropped: list[str] = []
     out.on_drop = dropped.append
     for i in range(limit):
@@ -81,7 +81,7 @@ def fill(out: Output, stream: str = "audit", limit: int = 40_000) -> int:
     raise AssertionError("it took everything")
 
 
-def test_no_audit_line_is_lost_and_the_order_stays(out: Output, pipe: Pipe) -> None:
+def test_audit_lines_are_kept_in_order_while_the_output_is_blocked(out: Output, pipe: Pipe) -> None:
     started = time.monotonic()
     count = fill(out)
     assert count > AUDIT_ROOM // len(LINE), "the buffer plus the pipe's capacity"
@@ -108,7 +108,7 @@ def test_operational_lines_are_dropped_and_counted(out: Output, pipe: Pipe) -> N
     assert pipe.read_all(out).endswith(b"audited\n")
 
 
-def test_a_request_waits_for_room(out: Output, pipe: Pipe) -> None:
+def test_a_request_waits_for_room_in_the_audit_buffer(out: Output, pipe: Pipe) -> None:
     out.start()
     fill(out)
     answers: list[bool] = []
@@ -141,7 +141,7 @@ def test_lines_are_buffered_when_the_reader_is_gone(out: Output, pipe: Pipe) -> 
 
 
 def test_the_descriptors_flags_are_not_changed(out: Output, pipe: Pipe) -> None:
-    """They are shared with other processes, such as a shell."""
+    """The flags of a file descriptor are shared with other processes, such as the shell."""
     assert os.get_blocking(pipe.writer)
 
 
@@ -174,7 +174,7 @@ def test_lines_lost_at_exit_are_reported_on_stderr(pipe: Pipe, capfd: pytest.Cap
 
 
 def test_negative_control_a_plain_write_blocks(pipe: Pipe) -> None:
-    """Why ``sender`` is needed."""
+    """os.write blocks on a full pipe, whereas ``sender`` raises BlockingIOError."""
     stuck = threading.Thread(target=lambda: [os.write(pipe.writer, LINE.encode()) for _ in range(8000)])
     stuck.start()
     stuck.join(1.0)

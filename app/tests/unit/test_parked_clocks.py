@@ -24,7 +24,10 @@ SETTINGS = NodeSettings(
 
 
 class SlowNodes:
-    """Fake nodes with db_g1's clock ahead. Request latencies are ``took_ms``, then ``last``; replies are instant."""
+    """Fake nodes, of which db_g1 has a clock that is ``ahead_ms`` fast.
+
+    Each request is delayed by the next value of ``took_ms``, or by ``last`` once those run out. Replies are instant.
+    """
 
     names = NAMES
 

@@ -17,7 +17,7 @@ class Zones(Lines):
     """A log for zones a and b in both modes, each with 100 writes and 100 reads."""
 
     def __init__(self, **more: dict[str, Any]) -> None:
-        """``more``: by zone, how many of its requests are `failed`, `slow` or `wrong`, and its `stale_ms`."""
+        """``more`` maps a zone to its counts of `failed`, `slow` and `wrong` requests, and its `stale_ms`."""
         super().__init__()
         run: Any = self.records[0]
         each = [(zone, mode) for zone in ("a", "b") for mode in ("cp", "ap")]
@@ -101,7 +101,7 @@ def test_a_zone_with_too_few_requests_does_not_pass() -> None:
     assert "too few" in verdict(few).worse[0]
 
 
-def test_a_file_without_a_run_is_refused() -> None:
+def test_a_probe_log_without_a_run_record_is_refused() -> None:
     with pytest.raises(NoRun):
         stats_by_mode([None], None)
 

@@ -10,14 +10,14 @@ from test_probe_report import healthy
     ("lost", "read_at", "explained"),
     [
         ([7, 9], 11.0, 1),  # write 8 was acknowledged between the lost writes
-        ([6, 7], 11.0, 1),  # right after them
-        ([9, 10], 11.0, 1),  # right before them
+        ([6, 7], 11.0, 1),  # write 8 came right after the lost writes
+        ([9, 10], 11.0, 1),  # write 8 came right before the lost writes
         ([2, 3], 11.0, 0),  # the loss ended earlier, so it does not explain missing write 8
-        ([7, 9], 8.5, 0),  # stale before the fault
+        ([7, 9], 8.5, 0),  # the read was stale before the fault
         ([], 11.0, 0),
     ],
 )
-def test_a_lost_register_that_was_written_again_explains_stale_reads(
+def test_a_stale_read_of_an_overwritten_key_is_attributed_to_adjacent_lost_writes(
     lost: list[int], read_at: float, explained: int
 ) -> None:
     lines = healthy(10)
@@ -30,16 +30,16 @@ def test_a_lost_register_that_was_written_again_explains_stale_reads(
 @pytest.mark.parametrize(
     ("reads", "explained"),
     [
-        ([(8, 10.6), (0, 11.0)], 0),  # the new region returned it, so it had survived
-        ([(24, 10.6), (0, 11.0)], 0),  # or a later one
+        ([(8, 10.6), (0, 11.0)], 0),  # the new region returned write 8, so that write survived
+        ([(24, 10.6), (0, 11.0)], 0),  # the new region returned a later write to the same key
         ([(8, 10.6), (0, 10.605)], 1),  # concurrent reads
-        ([(8, 9.5), (0, 11.0)], 1),  # only the old region returned it
+        ([(8, 9.5), (0, 11.0)], 1),  # only the old region returned write 8
         ([(0, 11.0), (24, 11.5)], 1),
         ([(0, 10.6), (0, 11.0)], 2),
     ],
 )
 @pytest.mark.parametrize("gone", ["superseded", "lost"])
-def test_a_loss_does_not_explain_missing_a_write_that_was_read_after_recovery(
+def test_a_stale_read_is_not_attributed_to_data_loss_if_the_write_was_seen_after_recovery(
     reads: list[tuple[int, float]], explained: int, gone: str
 ) -> None:
     lines = healthy(10)

@@ -1,4 +1,4 @@
-"""The probe's pure parts: series, records, classification, choices of the readers, HTTP parsing, settings."""
+"""The probe's pure parts: statistics, log records, classification, choice of keys to read, HTTP parsing, settings."""
 
 from __future__ import annotations
 
@@ -116,7 +116,7 @@ def test_a_read_classifies_a_write_as_present_superseded_or_missing() -> None:
     assert acks.classify("a-ap", 68, 4, "100") == "superseded", "an older write with a newer version"
 
 
-def test_readers_read_what_was_acknowledged_only() -> None:
+def test_readers_read_only_acknowledged_writes() -> None:
     mine, other = Written(LAYOUT, "a-cp"), Written(LAYOUT, "b-cp")
     reader = Reader([mine, other], Random(1))
     assert reader.next() is None

@@ -1,4 +1,4 @@
-"""Tests each definition in the probe's report with a case that a wrong definition would fail."""
+"""Tests each metric in the probe's report with a case that would expose a wrong definition of it."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def test_a_healthy_run_has_full_availability_and_no_losses() -> None:
     assert "RTO 1.0 s" in render(result)
 
 
-def test_availability_leaves_unsent_out_and_reports_it() -> None:
+def test_unsent_requests_are_reported_but_excluded_from_availability() -> None:
     lines = healthy(4)
     lines.write(5, 5.0, "no_quorum")
     for seq in (6, 7, 8):
@@ -63,7 +63,7 @@ def test_availability_leaves_unsent_out_and_reports_it() -> None:
     assert lines.report()["probe"]["unsent"] == {"late": 3}
 
 
-def test_an_answered_not_found_is_an_accepted_read_but_not_an_accepted_write() -> None:
+def test_not_found_counts_as_success_for_a_read_but_not_for_a_write() -> None:
     lines = healthy(1)
     lines.read(1, 0, 2.0)
     lines.write(2, 2.0, "not_found")
@@ -72,7 +72,7 @@ def test_an_answered_not_found_is_an_accepted_read_but_not_an_accepted_write() -
     assert operations["write"]["availability"] == 0.5
 
 
-def test_a_lost_write_is_counted_and_dated() -> None:
+def test_lost_writes_are_counted_and_the_oldest_determines_the_rpo() -> None:
     lines = healthy()
     lines.verified(present=[n for n in range(1, 21) if n not in (6, 8, 14)], lost=[6, 8, 14])
     recovery = lines.report(fault=10.0)["modes"]["cp"]["recovery"]
@@ -162,7 +162,7 @@ def test_unknown_outcomes_are_neither_accepted_nor_lost(outcome: str) -> None:
 
 
 @pytest.mark.parametrize("outcome", ["refused_connection", "no_quorum", "unavailable", "rate_limited"])
-def test_refusals_are_definite(outcome: str) -> None:
+def test_a_refused_write_does_not_count_as_an_unknown_outcome(outcome: str) -> None:
     lines = healthy(5)
     lines.write(6, 6.0, outcome)
     assert lines.report()["modes"]["cp"]["recovery"]["outcome_unknown"] == 0
@@ -189,7 +189,7 @@ def test_a_cp_read_older_than_an_acknowledged_write_is_a_violation() -> None:
 
 
 def register_run() -> tuple[Lines, int, int]:
-    """Two acknowledged writes of one register, 64 apart."""
+    """Return a probe log and the sequence numbers, 64 apart, of two acknowledged writes to the same key."""
     first, second = 4, 4 + 4 * LAYOUT.registers
     lines = Lines()
     for seq in range(1, second + 1):
@@ -217,7 +217,7 @@ def test_an_older_or_foreign_value_in_a_cp_register_is_a_violation() -> None:
     ("version", "floor", "violations"),
     [("9", "5", 0), (None, None, 0), ("4", "5", 1)],
 )
-def test_an_unknown_write_that_appears_late_is_legal_unless_its_version_is_older(
+def test_a_write_with_an_unknown_outcome_may_appear_late_unless_its_version_is_older(
     version: str | None, floor: str | None, violations: int
 ) -> None:
     lines = Lines()
@@ -258,7 +258,7 @@ def test_ap_staleness_is_a_violation_only_if_understated(
     assert result["violations"] == understated
 
 
-def test_ap_last_writer_wins_is_not_stale() -> None:
+def test_an_ap_read_of_an_earlier_write_with_a_higher_version_is_not_stale() -> None:
     lines = Lines("ap")
     lines.write(4, 1.0, mode="ap")
     lines.write(68, 2.0, mode="ap")
@@ -280,7 +280,7 @@ def test_a_stale_session_read_is_a_violation_unless_the_guarantee_was_declined(
     assert (reads["session_reads"], reads["session_declined"], reads["session_violations"]) == (1, declined, violated)
 
 
-def test_own_stalls_are_measured_and_named_in_the_gap_they_explain() -> None:
+def test_stalls_of_the_probe_are_measured_and_reported_with_the_outage_they_overlap() -> None:
     lines = healthy(5)
     lines.stall(5.5, 9.5)
     lines.stall(6.0, 7.0)
@@ -297,7 +297,7 @@ def test_own_stalls_are_measured_and_named_in_the_gap_they_explain() -> None:
     assert "the probe itself stalled" in render(result)
 
 
-def test_a_failure_without_a_stall_is_not_excused() -> None:
+def test_a_failure_outside_a_stall_is_not_attributed_to_the_probe() -> None:
     lines = healthy(5)
     lines.stall(1.0, 1.2)
     lines.write(6, 6.0, "no_answer")
@@ -318,7 +318,7 @@ def test_a_fault_outside_of_the_run_is_refused(fault: float) -> None:
         healthy().report(fault)
 
 
-def test_files_that_are_not_one_run_are_refused() -> None:
+def test_a_log_must_contain_exactly_one_run() -> None:
     with pytest.raises(NoRun, match="not a probe log"):
         Report().result()
     with pytest.raises(NoRun, match="not a probe log"):
@@ -331,7 +331,7 @@ def test_files_that_are_not_one_run_are_refused() -> None:
 
 
 def test_a_synthetic_log_gives_the_expected_report() -> None:
-    """Ten writes in ten seconds, of which each second, gap, loss, stale read and latency is known."""
+    """Check a ten-second log whose per-second counts, gaps, losses, stale reads and latencies are all known."""
     lines = Lines("ap")
     for seq, at, milliseconds in [(1, 0.0, 10), (2, 1.0, 20), (3, 2.0, 30), (5, 4.5, 40), (6, 8.0, 50), (7, 8.5, 1000)]:
         lines.write(seq, at, seconds=milliseconds / 1000, mode="ap")

@@ -106,12 +106,12 @@ def test_a_dead_server_causes_only_one_timeout(make: type[Server]) -> None:
     for _ in range(2):
         assert resolver(NAME, 5001) == ["127.0.0.1"]
     assert dead.asked == asked, "the dead server is no longer tried first"
-    # When the one that answered dies, the other is asked again.
+    # When the second server stops answering, the resolver tries the first again.
     dead.silent, alive.silent = False, True
     assert resolver(NAME, 5001) == ["127.0.0.9"]
 
 
-def test_the_first_server_is_asked_first_and_the_second_not_at_all(make: type[Server]) -> None:
+def test_the_second_server_is_not_queried_while_the_first_answers(make: type[Server]) -> None:
     first, second = make(["127.0.0.1"]), make(["127.0.0.2"])
     resolver = Resolver((first.at, second.at))
     assert [resolver(NAME, 1) for _ in range(3)] == [["127.0.0.1"]] * 3

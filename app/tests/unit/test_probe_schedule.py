@@ -40,7 +40,7 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     return Clock(monkeypatch)
 
 
-def test_due_times_are_fixed_and_a_missed_one_is_late_not_left_out(clock: Clock) -> None:
+def test_requests_missed_during_a_stall_keep_their_due_times_and_are_marked_late(clock: Clock) -> None:
     started: list[tuple[float, bool]] = []
 
     async def scenario() -> float:

@@ -22,7 +22,10 @@ POLL_MS = 50
 
 
 class Nodes:
-    """Two nodes with one clock in ms. ``head``: the origin's last sequence number. ``position``: the local cursor."""
+    """A fake local node and origin node, which share a clock in ms.
+
+    ``head`` is the origin's last sequence number, and ``position`` is the local node's replication cursor.
+    """
 
     def __init__(self) -> None:
         self.clock, self.head, self.position = 1_000_000, 5, "life 5 1000000"
@@ -63,7 +66,7 @@ def pulling(nodes: Nodes) -> puller.Puller:
 
 
 @pytest.mark.parametrize("every_ms", [0, 50, 450, 950])
-def test_staleness_stays_within_one_beat_without_rereading_the_local_node(nodes: Nodes, every_ms: int) -> None:
+def test_staleness_stays_within_one_heartbeat_without_rereading_the_local_node(nodes: Nodes, every_ms: int) -> None:
     one, behind = pulling(nodes), 0
     for round_ms in range(0, 10_000, POLL_MS):
         nodes.clock += POLL_MS
@@ -79,7 +82,7 @@ def test_staleness_stays_within_one_beat_without_rereading_the_local_node(nodes:
     assert nodes.asked["look"] == 1
 
 
-def test_a_cursor_that_moved_between_two_beats_is_read_again_without_an_error(nodes: Nodes) -> None:
+def test_a_cursor_changed_by_another_process_is_reread_without_an_error(nodes: Nodes) -> None:
     one = pulling(nodes)
     one.step(threading.Event())
     nodes.position = "life 5 7"

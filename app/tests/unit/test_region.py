@@ -24,7 +24,7 @@ from holdfast.region.serving import (
 GRACE = 60.0
 WEST = {n: primary(n) for n in NAMES}
 EAST = {n: copy(n) for n in NAMES}
-DETACHED = {n: primary(n) for n in NAMES}  # east, after REPLICAOF NO ONE: still the guards of west
+DETACHED = {n: primary(n) for n in NAMES}  # east's nodes after REPLICAOF NO ONE, which still have west's guards
 
 
 def east(epoch: int = 2, state: str = PROMOTED) -> dict[str, Status]:
@@ -146,7 +146,7 @@ def test_a_region_fences_itself_when_superseded_or_after_a_lasting_split_brain()
 
 
 def test_a_reopened_region_is_not_fenced_by_a_stale_split_brain_observation() -> None:
-    """The caller's view is from before `unfence`, and these statuses are from after it."""
+    """The split brain was observed before `unfence`, but the node statuses were read after it."""
     unfenced = {n: primary(n, epoch=3, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES}
     assert to_self_fence(unfenced, "west", 2, 2) == {}
     assert set(to_self_fence(unfenced | {"a": primary("a", epoch=2)}, "west", 2, 2)) == {"a"}
@@ -179,7 +179,10 @@ def test_unfence_restores_the_previous_state_and_is_refused_when_unsafe() -> Non
 
 
 def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> None:
-    """No other field shows it: the fence raises the region epoch, and a promotion resets the membership epoch."""
+    """Only ``fenced_epoch`` shows that the node was behind.
+
+    The other epochs cannot: the fence raises the region epoch, and a promotion resets the membership epoch.
+    """
     up = {n: replace(s, fenced_epoch=5) for n, s in fenced(6).items()}
     assert {after.state for _, after in to_unfence(up, EAST, "west", 6, False).values()} == {MEMBER}
     behind = up | {"c": replace(up["c"], fenced_epoch=3)}
@@ -191,7 +194,8 @@ def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> N
     moved = to_unfence(others | {"c": up["c"]}, EAST, "west", 6, False)
     assert moved["c"][1].state == MEMBER, "it was in step"
     marked = replace(up["a"], fenced_from=RECOVERING, fenced_epoch=5, history_before=0)
-    rest = {n: replace(up[n], fenced_epoch=1) for n in "bc"}  # an adoption was interrupted after marking only a
+    # An adoption was interrupted after it had marked only node a.
+    rest = {n: replace(up[n], fenced_epoch=1) for n in "bc"}
     moved = to_unfence(rest | {"a": marked}, EAST, "west", 6, False)
     assert {n: g.state for n, (_, g) in moved.items()} == {"a": RECOVERING, "b": MEMBER, "c": MEMBER}
 
@@ -203,7 +207,7 @@ def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> N
         ({**EAST, "c": primary("c", "east", 2)}, True),
         ({n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES}, True),
         ({n: primary(n, "east", 1) for n in NAMES}, False),  # east has not noticed west's epoch yet
-        # Both are fenced.
+        # Both regions are fenced.
         ({n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}, False),
         (EAST, False),
     ],
@@ -299,7 +303,8 @@ def test_an_interrupted_promotion_resumes() -> None:
         ({**DETACHED, "a": primary("a", "east", 1)}, {}, (), 2, "region unfence"),
         (east(2, FENCED), {}, (), 2, "already used"),
         (AGED, {}, (), 2, "deleted keys.*--without b"),
-        (AGED | {"b": replace(AGED["b"], copied_ms=99_000)}, {}, (), 2, "--without b"),  # from an earlier promotion
+        # The copied_ms of node b is left over from an earlier promotion.
+        (AGED | {"b": replace(AGED["b"], copied_ms=99_000)}, {}, (), 2, "--without b"),
         (AGED | {"a": primary("a", "east", 2, RECOVERING, copied_ms=99_000)}, {}, (), 2, "--without b"),
     ],
 )

@@ -1,4 +1,4 @@
-"""Which nodes may be adopted after a point-in-time restore of a region (region/adoption.py)."""
+"""Which nodes may be adopted (put back in service) after a point-in-time restore of a region (region/adoption.py)."""
 
 from __future__ import annotations
 
@@ -123,16 +123,16 @@ OLD = {n: node(n, FENCED, 2, "west", fenced_from=MEMBER, fenced_epoch=1) for n i
         (
             {n: replace(s, guard=None, reason="masterdown") for n, s in REPLICAS.items()},
             True,
-        ),  # because our nodes were stopped
+        ),  # the replicas report masterdown because their primaries were stopped
         (REPLICAS | {"a": AWAY}, True),
         (REPLICAS | {"a": AWAY, "b": AWAY}, False),
         (dict.fromkeys(NAMES, AWAY), False),
         (OLD, True),
-        ({n: Status(True) for n in NAMES}, True),  # blank
+        ({n: Status(True) for n in NAMES}, True),  # the standby's nodes are empty
         ({n: Status(True, "noauth") for n in NAMES}, False),
         ({n: replace(s, role="primary") for n, s in REPLICAS.items()}, False),  # detached, so about to be promoted
         ({n: node(n, RECOVERING, 2, "west") for n in NAMES}, False),  # a promotion is under way
-        ({n: replace(s, fenced_epoch=2) for n, s in OLD.items()}, False),  # it has served more recently
+        ({n: replace(s, fenced_epoch=2) for n, s in OLD.items()}, False),  # the other region served more recently
         ({n: replace(s, fenced_epoch=2, fenced_from=RECOVERING) for n, s in OLD.items()}, True),
     ],
 )
@@ -177,7 +177,7 @@ def test_undo_adopts_only_nodes_fenced_at_the_given_epoch() -> None:
 
 
 def test_a_node_that_missed_an_earlier_restore_is_refused() -> None:
-    """It was down then, came back without being wiped, and kept being backed up."""
+    """Node c was down during the earlier restore, came back without being wiped, and was still backed up."""
     twice = {n: restored(n, epoch=5, history=3) for n in NAMES}
     assert set(plan(twice, epoch=7).mark) == set(NAMES)
     for stale in (restored("c"), node("c", FENCED, 6, restored_to=T, fenced_epoch=1, fenced_from=RECOVERING)):
@@ -189,7 +189,7 @@ def test_a_node_that_missed_an_earlier_restore_is_refused() -> None:
 
 
 def test_an_interrupted_adoption_can_be_repeated_at_a_higher_epoch() -> None:
-    """The abandoned mark must neither count as a restore nor hide an earlier one."""
+    """The epoch that the interrupted adoption recorded must neither count as a restore nor hide an earlier restore."""
     marked = node("a", FENCED, 4, restored_to=T, history=3, history_before=0, fenced_epoch=3, fenced_from=RECOVERING)
     assert set(plan(ALL | {"a": marked}, epoch=5).mark) == set(NAMES)
     with pytest.raises(RegionRefused, match=r"b, c: .* restore \(region epoch 2\)"):
@@ -197,7 +197,7 @@ def test_an_interrupted_adoption_can_be_repeated_at_a_higher_epoch() -> None:
 
 
 def test_a_late_node_cannot_join_an_adopted_region() -> None:
-    """Reads have already been served without its data."""
+    """The region has already served reads without the late node's data."""
     for state in (MEMBER, PROMOTED):
         serving = {n: adopted(n, state) for n in NAMES}
         for late, reason in (
@@ -269,7 +269,7 @@ def test_unreplicated_writes_are_classified_as_undone_after_a_restore() -> None:
     assert same.verdict == "same"
 
 
-def test_adoption_compares_ages_by_its_own_heartbeat_field() -> None:
+def test_adoption_compares_data_ages_by_adopted_ms_not_copied_ms() -> None:
     """``copied_ms`` is from an earlier promotion, and must be ignored."""
     begun = {n: adopted(n, RECOVERING) for n in NAMES}
     old = begun | {"a": replace(begun["a"], copied_ms=1), "b": replace(begun["b"], copied_ms=100_000)}

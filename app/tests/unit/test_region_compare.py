@@ -104,7 +104,7 @@ CP_TABLE: list[tuple[str, dict[str, Entry], dict[str, Entry], ActiveRegion, str,
     ),
     ("collected at an epoch gone by", on("abc", OLD), {}, replace(MOVED, floors={"cp": NEW.version}), "conflict", True),
     ("an older one came, long ago", on("abc", OLD), on("abc", OLDER), MOVED, "safe", True),
-    # The old region was promoted at 2, and the serving one never stopped.
+    # The old region was promoted at epoch 2, but the region that is now active never stopped serving.
     ("it had that when it wrote over it", on("abc", NEW), on("abc", OLD), HERE, "safe", True),
     ("it had not surely", on("abc", NEW), on("abc", cp(1, WRITTEN_MS + 1)), HERE, "conflict", True),
     ("nor what came after its own", on("abc", NEW), on("abc", cp(3, WRITTEN_MS)), HERE, "conflict", True),
@@ -181,7 +181,7 @@ def test_the_restamped_version_is_listed_instead_of_the_future_dated_one() -> No
     assert (judged.verdict, judged.old.version, judged.nodes) == ("safe", anew.version, ("a",))
 
 
-def test_unread_nodes_count_towards_a_possible_acknowledgement() -> None:
+def test_a_write_may_have_been_acknowledged_if_unreadable_nodes_could_complete_its_quorum() -> None:
     assert not classify("cp", on("a", OLD), {}, SERVING).acknowledged
     assert classify("cp", on("a", OLD), {}, SERVING, silent=1).acknowledged
 
@@ -224,16 +224,16 @@ BARE = status("a", "east", 4, MEMBER, 2)
     ("own", "peers", "diverged", "copied", "seen"),
     [
         (OLD_WEST, PROMOTED_AT_2, 2, "abc", None),
-        (OLD_WEST, PROMOTED_AT_2 | {"a": BARE}, 2, "bc", None),  # emptied and repaired since
+        (OLD_WEST, PROMOTED_AT_2 | {"a": BARE}, 2, "bc", None),  # node a was wiped and repaired later
         (OLD_WEST, PROMOTED_AT_2 | {"a": replace(BARE, promoted_epoch=1)}, 1, "bc", None),
         (with_fields(OLD_WEST, promoted_epoch=1, copied_ms=9), PROMOTED_AT_2, 2, "abc", None),
-        (OLD_WEST, with_fields(PROMOTED_AT_2, history=4), 2, "abc", None),  # restored since
+        (OLD_WEST, with_fields(PROMOTED_AT_2, history=4), 2, "abc", None),  # east was restored later
         # No node knows the promotion's epoch, so it is inferred from the old region's epoch and from later fences.
         (OLD_WEST, AT_4, 2, "abc", None),
         (with_fields(OLD_WEST, fenced_epoch=3), AT_4, 4, "abc", None),
         (with_fields(OLD_WEST, fenced_epoch=None), AT_4, 4, "abc", None),
         (with_fields(OLD_WEST, fenced_epoch=2), with_fields(AT_4, fenced_epoch=2), 2, "abc", None),
-        (OLD_WEST, with_fields(AT_4, history=4), 2, "", None),  # its heartbeats may be those of an adoption
+        (OLD_WEST, with_fields(AT_4, history=4), 2, "", None),  # copied_ms may date from the restore
         # The old region is the one that was promoted last.
         (with_fields(OLD_WEST, promoted_epoch=3, copied_ms=9), PROMOTED_AT_2, 3, "abc", "abc"),
         (with_fields(OLD_WEST, promoted_epoch=3), AT_4, 3, "abc", ""),

@@ -25,7 +25,7 @@ def closed(region: str = "west", at: int = 2, served: int = 1, until: int = 500,
     return {n: primary(n, region, at, FENCED, **before | more) for n in NAMES}
 
 
-#: East was promoted at 2, with what west had written until 400 s.
+#: Status fields for east after a promotion at epoch 2, when it had west's writes up to time 400 s.
 LATER = {"promoted_epoch": 2, "copied_ms": 400_000}
 
 
@@ -39,7 +39,7 @@ def test_the_plan_gives_the_cause_epoch_and_data_loss_for_each_kind_of_outage() 
     assert "confirm that west" in off.lines[0]
     given_up = west(closed(), REPLICAS)
     assert (given_up.why, given_up.epoch, given_up.refusal, given_up.lost_seconds) == ("fenced", 3, "", 0.0)
-    loose = {n: primary(n) for n in NAMES}  # still guards of west
+    loose = {n: primary(n) for n in NAMES}  # detached replicas, which still have west's guards
     assert west(closed(), loose).refusal == ""
     both = west(closed(served=2), closed("east", served=2, until=520, **LATER))
     assert (both.why, both.epoch, both.refusal, both.lost_seconds) == ("two_regions", 3, "", 121.0)
@@ -106,7 +106,7 @@ def test_the_accepted_data_loss_must_cover_the_estimate() -> None:
     assert not west(closed(), later, 3, accept_seconds=501).refusal
 
 
-def test_the_last_observed_epoch_of_an_unreachable_region_counts() -> None:
+def test_opening_is_refused_if_an_unreachable_region_was_last_seen_at_a_higher_epoch() -> None:
     assert "more recently, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
     assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "that was before"
     assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "it is reachable, and holds replicas"

@@ -30,7 +30,10 @@ class Call:
 
 
 class Nodes:
-    """``fails``: node -> how many calls it still answers. Pages of two keys; the first key comes again at the end."""
+    """Fake nodes that return pages of two keys, and repeat the first key at the end, as SCAN may.
+
+    ``fails`` maps a node to the number of calls that it answers before it starts failing.
+    """
 
     def __init__(self, nodes: dict[str, Node], failed: type[ReadFailed] = ReadFailed) -> None:
         self.nodes, self.failed = nodes, failed
@@ -69,7 +72,7 @@ class Nodes:
 
 
 def region(**keys: tuple[str, Entry, str]) -> dict[str, Node]:
-    """key=(nodes, what they hold, value)."""
+    """Build a region's data. Each argument has the form key=(names of the nodes that hold it, entry, value)."""
     made: dict[str, Node] = {n: {} for n in NAMES}
     for key, (nodes, held, value) in keys.items():
         for node in nodes:
@@ -120,14 +123,14 @@ def test_each_key_is_classified_once_whichever_nodes_have_it() -> None:
 
 
 def test_nodes_with_a_matching_digest_are_still_listed_as_holders() -> None:
-    """The old region's b and c reply only with a digest match, on a page that differs in the active region."""
+    """The page differs in the active region, but old nodes b and c only confirm its digest and return no rows."""
     own = Nodes(region(x=("abc", OLD, "1"), y=("abc", OLD, "2")))
     peers = Nodes(region(x=("abc", OLD, "1"), y=("ab", NEW, "new")), ServingUnread)
     assert lost(comparison(own, peers)) == {"y": ("conflict", b"2", ("a", "b", "c"))}
 
 
 @pytest.mark.parametrize("calls", [0, 1, 7, 25, 30])
-def test_an_old_node_that_fails_is_named_and_the_others_are_read(calls: int) -> None:
+def test_a_failing_node_in_the_old_region_is_reported_and_the_others_are_read(calls: int) -> None:
     for victim in NAMES:
         own = many()
         own.fails[victim] = calls

@@ -1,4 +1,4 @@
-"""CP registers: the decisions one by one. Whole histories over many seeds: tests/simulation."""
+"""Individual decisions of CP reads and writes. tests/simulation checks whole histories over many seeds."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def write() -> Write:
     return operation
 
 
-def test_write_stores_one_above_the_majoritys_largest_tag() -> None:
+def test_a_write_increments_the_highest_tag_seen_by_a_majority() -> None:
     operation = write()
     assert operation.on_reply("a", 1, reg(4)) is None
     send = operation.on_reply("b", 1, reg(7))
@@ -48,7 +48,7 @@ def test_write_stores_one_above_the_majoritys_largest_tag() -> None:
     assert operation.decision.acks == ("c", "a")
 
 
-def test_first_write_starts_at_one() -> None:
+def test_the_first_write_of_a_key_gets_tag_counter_one() -> None:
     operation = write()
     operation.on_reply("a", 1, Reply(EMPTY))
     send = operation.on_reply("b", 1, Reply(EMPTY))
@@ -57,7 +57,7 @@ def test_first_write_starts_at_one() -> None:
     assert send.request.register.tag == tag(1, "1" * 28)
 
 
-def test_no_store_sent_means_no_quorum_at_once() -> None:
+def test_a_write_fails_immediately_with_no_quorum_if_a_majority_of_queries_fail() -> None:
     operation = write()
     operation.on_reply("a", 1, LOST)
     assert operation.decision is None
@@ -66,7 +66,7 @@ def test_no_store_sent_means_no_quorum_at_once() -> None:
     assert operation.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_deadline_in_phase_one_is_no_quorum_and_in_phase_two_unknown() -> None:
+def test_a_timeout_is_no_quorum_in_the_query_phase_and_unknown_in_the_store_phase() -> None:
     first = write()
     first.on_reply("a", 1, reg(1))
     first.on_deadline()
@@ -136,7 +136,7 @@ def test_read_answers_when_the_majority_agrees_and_writes_back_when_not() -> Non
     assert split.decision.register.value == "new"
 
 
-def test_a_read_is_never_unknown() -> None:
+def test_a_read_that_times_out_is_no_quorum_rather_than_unknown() -> None:
     operation = Read(NODES)
     operation.on_reply("a", 1, reg(3))
     operation.on_reply("b", 1, reg(4))
@@ -145,7 +145,7 @@ def test_a_read_is_never_unknown() -> None:
     assert operation.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_read_of_a_tombstone_hands_it_back_with_its_kind() -> None:
+def test_a_read_of_a_deleted_key_returns_the_tombstone() -> None:
     operation = Read(NODES)
     for node in ("a", "b"):
         operation.on_reply(node, 1, Reply(Register(tag(2), TOMBSTONE, None)))
@@ -166,7 +166,7 @@ def test_late_duplicate_and_foreign_replies_do_not_count() -> None:
     assert operation.decision is None
 
 
-def test_five_nodes_need_three() -> None:
+def test_the_quorum_of_five_nodes_is_three() -> None:
     operation = Read(("a", "b", "c", "d", "e"))
     operation.on_reply("a", 1, reg(1))
     operation.on_reply("b", 1, reg(1))

@@ -1,4 +1,7 @@
-"""Reads of unsettled promoted nodes need all nodes, or a majority that shows the current region epoch."""
+"""CP requests on unsettled nodes, which have been promoted but not yet synced with each other.
+
+A read needs replies from all nodes, or from a majority whose highest tag is from the current region epoch.
+"""
 
 from __future__ import annotations
 

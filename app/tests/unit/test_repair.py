@@ -48,7 +48,7 @@ def seen(*guards: Guard | None, empty: bool = False) -> dict[str, NodeState]:
 
 
 class Nodes:
-    """Guards and registers in memory; a name in ``away`` does not answer."""
+    """Fake nodes that keep their guards and registers in memory. The nodes listed in ``away`` are unreachable."""
 
     def __init__(self, *guards: Guard | None) -> None:
         self.guards: dict[str, Guard | None] = dict(zip(NAMES, guards, strict=True))
@@ -173,7 +173,7 @@ def test_a_copy_survives_occasional_failures_but_not_a_lasting_one(kind: type, e
 
 
 @pytest.mark.parametrize(("changed", "ends"), [(guard("a", 2), True), (replace(guard("a"), incarnation="new"), False)])
-def test_a_copy_follows_a_raised_epoch_but_no_other_change_of_its_source(changed: Guard, ends: bool) -> None:
+def test_a_copy_survives_an_epoch_raise_on_its_source_but_not_a_new_incarnation(changed: Guard, ends: bool) -> None:
     class Changing(Nodes):
         def answer(self, node: str, step: Step) -> StepReply:
             if self.rounds == 50:
@@ -209,7 +209,7 @@ def test_repair_without_a_quorum_reports_exactly_the_possibly_deleted_values() -
     assert named(frozenset("c")) == ["member's"], "c kept its data: what it has was not collected"
 
 
-def test_a_healed_node_takes_the_largest_floor_and_keeps_nothing_that_may_have_been_collected() -> None:
+def test_a_repaired_node_takes_the_highest_floor_and_drops_possibly_collected_keys() -> None:
     def healed_node(take_floor: bool) -> Nodes:
         nodes = Nodes(guard("a"), guard("b"), guard("c", state=RECOVERING))
         nodes.floors.update(a=f"{5:016x}", b=f"{9:016x}")
@@ -244,7 +244,7 @@ def test_a_fenced_foreign_or_unguarded_target_is_refused(target: Guard | None, c
 
 
 def test_a_repaired_node_inherits_the_restore_epoch() -> None:
-    """Otherwise repairing every node in turn would erase it, and a pre-restore replica would be accepted."""
+    """Otherwise repairing every node in turn would erase that epoch, and a pre-restore replica would be accepted."""
     nodes = Nodes(guard("a"), guard("b"), None)
     nodes.histories["b"] = 5
     nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
@@ -258,7 +258,7 @@ def test_a_repaired_node_inherits_the_restore_epoch() -> None:
     assert nodes.histories == dict.fromkeys(NAMES, 5)
 
 
-def test_an_older_region_epoch_must_be_emptied_first() -> None:
+def test_a_node_from_an_older_region_epoch_must_be_wiped_before_repair() -> None:
     nodes = Nodes(guard("a", region_epoch=2), guard("b", region_epoch=2), guard("c", state=RECOVERING))
     nodes.put("c", "k", 1, "v")
     with pytest.raises(Stopped) as stopped:
@@ -269,7 +269,7 @@ def test_an_older_region_epoch_must_be_emptied_first() -> None:
 
 
 def test_a_node_marked_by_a_promotion_and_then_excluded_must_be_wiped() -> None:
-    """The promotion was interrupted and the others settled without it, which discarded the writes that only it had."""
+    """After an interrupted promotion, the other nodes settled without node c, discarding the writes that only c had."""
     others = seen(guard("a", 2, region_epoch=2), guard("b", 2, region_epoch=2))
     copy = NodeState(guard("c", state=RECOVERING, region_epoch=2), False, "run-c", marked=True)
     with pytest.raises(Stopped) as stopped:
@@ -305,7 +305,7 @@ def test_a_node_wiped_during_its_repair_is_not_readmitted() -> None:
     assert nodes.guards["c"] is None
 
 
-def test_the_last_resort_takes_the_largest_tag_of_all_and_raises_the_region_epoch() -> None:
+def test_repair_all_keeps_the_highest_tag_of_each_key_and_raises_the_region_epoch() -> None:
     nodes = Nodes(guard("a", state=RECOVERING), None, guard("c", 4))
     nodes.put("a", "k", 1, "a's")
     nodes.put("c", "k", 2, "c's")
@@ -318,7 +318,7 @@ def test_the_last_resort_takes_the_largest_tag_of_all_and_raises_the_region_epoc
     assert {(g.state, g.region_epoch, g.membership_epoch) for g in nodes.guards.values() if g} == {(MEMBER, 2, 5)}
 
 
-def test_the_last_resort_excludes_a_node_behind_the_region_epoch_of_the_majority() -> None:
+def test_repair_all_excludes_a_node_behind_the_region_epoch_of_the_majority() -> None:
     two = seen(guard("a", state=RECOVERING, region_epoch=2), guard("b", state=RECOVERING, region_epoch=2), guard("c"))
     assert usable(two, NAMES, "lab") == ["a", "b"]
     one = seen(guard("a", state=RECOVERING, region_epoch=2), guard("b", state=RECOVERING), guard("c"))

@@ -34,7 +34,7 @@ def test_tokens_of_the_first_format_are_still_read() -> None:
     assert decode(token, KEY) == Session({"db_g1": ("inc", 5)})
 
 
-def test_the_token_carries_clock_and_dead_origins_and_any_key_in_the_ring_reads_it() -> None:
+def test_a_session_token_round_trips_and_verifies_with_any_configured_key() -> None:
     session = Session().with_write("a", "i1", 5, "0" * 15 + "7").with_write("a", "i2", 1, "0" * 15 + "9")
     assert session.dead == {"a"}
     assert session.hlc == "0" * 15 + "9"
@@ -46,7 +46,7 @@ def test_the_token_carries_clock_and_dead_origins_and_any_key_in_the_ring_reads_
     assert decode(token.replace("2.", "", 1), KEY) is None
 
 
-def test_what_was_written_under_a_dead_incarnation_stays_missing() -> None:
+def test_session_writes_to_a_lost_incarnation_are_still_reported_as_missing() -> None:
     session = Session().with_write("a", "old", 5).with_write("a", "new", 1)
     assert unmet(session, "a", "new", 9, {}) == {"a"}
     assert unmet(Session().with_write("a", "new", 1), "a", "new", 9, {}) == set(), "control"
@@ -59,7 +59,7 @@ def test_merging_sessions_keeps_the_latest_write_per_origin() -> None:
     assert one.merged(Session({"a": ("x", 1)})).dead == {"a"}
 
 
-def test_a_record_round_trips_and_its_dead_origins_expire() -> None:
+def test_a_stored_session_round_trips_and_forgets_lost_incarnations_after_a_deadline() -> None:
     session = Session({"a": ("i", 1), "b": ("j", 2)}, frozenset({"b", "?"}), "00ff")
     flat = [text.encode() for text in [*to_record(session), "dead_until", "1000"]]
     assert from_record(flat, 999) == session

@@ -1,4 +1,4 @@
-"""Every bad or missing setting stops the start with one line that names it."""
+"""A bad or missing setting aborts startup with a one-line error that names the setting."""
 
 from __future__ import annotations
 
@@ -113,7 +113,9 @@ def test_a_missing_or_placeholder_secret_is_named_and_not_shown(
     ],
     ids=["windows", "utf-16", "no-last-newline", "white-space-around"],
 )
-def test_secrets_are_the_same_however_they_were_saved(env: dict[str, str], save: Callable[[str], bytes]) -> None:
+def test_secret_files_load_the_same_regardless_of_encoding_and_whitespace(
+    env: dict[str, str], save: Callable[[str], bytes]
+) -> None:
     wanted = settings.load(env)
     for path in Path(env["SECRETS_DIR"]).iterdir():
         path.write_bytes(save(path.read_text()))
@@ -146,7 +148,7 @@ def test_invalid_token_entries_are_rejected(tokens: str) -> None:
         settings.parse_tokens(tokens)
 
 
-def test_roles_nest() -> None:
+def test_a_write_token_may_also_read_but_not_administer() -> None:
     digest = hash_token("the-token-of-a-writer")
     tokens = Tokens(settings.parse_tokens(json.dumps([{"name": "w", "role": "write", "sha256": digest}])))
     writer = tokens.identify("Bearer the-token-of-a-writer")

@@ -72,7 +72,7 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
             {"a1": slow_replica(900), "b1": SLOW_DISK},
             "a1/app_cp_1",
             "app instance",
-        ),  # a slow disk does not explain that
+        ),  # the disk is not slow enough to explain the instance's 900 ms
         ({"c1": {"edge": {"queue": 90, "connect": 1, "response": 6, "total": 97}}}, "c1", "The edge of c1"),
     ],
 )
@@ -83,7 +83,7 @@ def test_the_root_cause_of_the_latency_is_named(changed: dict[str, Any], out: st
 
 
 def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
-    """A path is slow only if both of its ends measure that."""
+    """A network path counts as slow only if the hosts at both ends measure it as slow."""
     there = {n: {"ways": host(n).ways | {"db_g1": took(125)}} for n in ("b1", "c1")}
     verdict = diagnose(parts(region(a1=FAR, **there)))
     assert verdict.out == "a1"
@@ -95,7 +95,8 @@ def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
     ("changed", "client", "message"),
     [
         ({}, client_report(20), "latency is 20 ms"),
-        ({"a1": slow_replica(50)}, client_report(60), "Nothing is slow now"),  # 8 times its peers, but below the margin
+        # Eight times slower than its peers, but the absolute difference is too small to report.
+        ({"a1": slow_replica(50)}, client_report(60), "Nothing is slow now"),
         ({"a1": BUSY}, client_report(20), "Nothing is slow now"),  # a busy CPU that delays nothing
         (
             {"b1": {"reads": {}}, "a1": {"reads": {}}, "c1": {"reads": {"db_g3": took(1)}}},
@@ -178,7 +179,7 @@ def test_a_required_or_unknown_component_cannot_be_taken_out(
     assert message in str(reason.value)
 
 
-def test_returning_a_running_component_is_refused() -> None:
+def test_a_running_component_cannot_be_returned_to_service() -> None:
     with pytest.raises(Refused, match="a1 is not out"):
         return_to_service("a1", region())
 
@@ -233,7 +234,7 @@ def test_disk_utilization_steal_and_pressure_are_parsed() -> None:
     assert readings.pressure("some avg10=12.50 avg60=1.00\nfull avg10=3.00\n") == 12.5
 
 
-def test_latency_that_the_distance_explains_is_not_slow() -> None:
+def test_the_expected_latency_between_sites_is_not_reported_as_slow() -> None:
     def sites(far_ms: int, cp_ms: int) -> Any:
         near = {"ways": {"db_g1": took(far_ms), "db_g2": took(5), "db_g3": took(5)}}
         far = {"ways": dict.fromkeys(NODES.values(), took(far_ms))} | slow_replica(cp_ms)

@@ -1,4 +1,4 @@
-"""The stored form of a state, its checks, and the compare-and-set that protects its lock."""
+"""The storage format of Terraform state, its validation, and the compare-and-set that protects its lock."""
 
 import io
 import json
@@ -25,7 +25,7 @@ def test_the_stored_form_stays_readable():
 
 
 @pytest.mark.parametrize("step", [1, 2, 3, 100])
-def test_every_truncation_is_found_wherever_the_chunks_end(step):
+def test_a_truncated_state_is_rejected_for_any_chunk_size(step):
     def compressed(body):
         return compress((body[at : at + step] for at in range(0, len(body), step)), len(body), LIMITS)
 

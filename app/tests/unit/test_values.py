@@ -1,4 +1,4 @@
-"""Tags, versions, keys, session tokens: what they accept, refuse and how they compare."""
+"""Parsing, validation and ordering of CP tags, AP versions, keys and session tokens."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.versions import NO_TAG, Tag, Version, WriterIds, next_tag
 W = "a" * 28
 
 
-def test_tag_text_order_is_tag_order() -> None:
+def test_tags_sort_correctly_as_strings() -> None:
     tags = [Tag(1, 9, W), Tag(1, 10, "0" * 28), Tag(1, 10, W), Tag(1, 2**60, W), Tag(2, 1, "0" * 28)]
     assert [str(t) for t in tags] == sorted(str(t) for t in tags)
     assert all(Tag.parse(str(t)) == t for t in tags)
@@ -25,7 +25,7 @@ def test_a_malformed_tag_is_rejected(text: str) -> None:
         Tag.parse(text)
 
 
-def test_a_tag_is_not_below_the_clock_and_still_above_what_was_seen() -> None:
+def test_a_new_tag_is_at_least_the_clock_and_above_the_highest_tag_seen() -> None:
     assert next_tag(NO_TAG, 1, W, 1000) == str(Tag(1, 1000, W))
     assert next_tag(str(Tag(1, 5, "f" * 28)), 1, W, 1000) == str(Tag(1, 1000, W))
     assert next_tag(str(Tag(1, 5000, "f" * 28)), 1, W, 1000) == str(Tag(1, 5001, W))
