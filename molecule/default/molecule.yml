@@ -1,6 +1,7 @@
 ---
-# The whole product on the lab: check mode on empty hosts (prepare), site.yml, and tests over the network. serving/test_site.py checks idempotence.
-# It creates and destroys the lab for every scenario with shared_state. Their names must sort after this one.
+# Tests the whole product on the lab: check mode on empty hosts (prepare), then site.yml, then tests over the network.
+# serving/test_site.py checks idempotence.
+# This scenario also creates and destroys the lab for all scenarios with shared_state, whose names must sort after "default".
 ansible:
   executor:
     args:

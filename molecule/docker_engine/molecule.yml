@@ -1,5 +1,5 @@
 ---
-# Docker, with a private registry on the same host.
+# Tests role docker_engine, with a private registry on the same host.
 provisioner:
   name: ansible
   inventory:

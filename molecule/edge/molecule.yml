@@ -1,5 +1,5 @@
 ---
-# One edge. The tests start a backend in place of the app instances.
+# Tests role edge on one host. The tests start a fake backend in place of the app instances.
 provisioner:
   name: ansible
   inventory:

@@ -1,5 +1,5 @@
 ---
-# The firewall in front of Docker's published ports. The scenario reachability tests it between the lab's hosts.
+# Tests role firewall on one host, in front of Docker's published ports. The "reachability" scenario tests it between the lab's hosts.
 provisioner:
   name: ansible
   inventory:

@@ -1,5 +1,5 @@
 ---
-# A new CA, and certificates for two services.
+# Tests role pki: creates a CA, and certificates for two services.
 provisioner:
   name: ansible
   inventory:

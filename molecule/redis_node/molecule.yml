@@ -1,5 +1,5 @@
 ---
-# Three nodes on one host, as in a standby region: the role restarts a node only while the others form a quorum.
+# Tests role redis_node with three nodes on one host, because the role restarts a node only while the others form a quorum.
 provisioner:
   name: ansible
   inventory:

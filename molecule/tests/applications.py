@@ -17,7 +17,7 @@ from holdfast.probe.resolver import NameServer, Resolver
 from holdfast_client import HoldfastError
 
 DOMAIN = "holdfast.test"
-#: httpx's default. requests has none, and would wait forever for a host without power.
+#: The request timeout, equal to httpx's default. The requests library has no default, and would wait forever for a host without power.
 TIMEOUT_SECONDS = 5
 PAUSE_SECONDS = 0.2
 
@@ -72,7 +72,7 @@ class Application(threading.Thread):
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     def missing(self, lab, address: str, since: float) -> list[Write]:
-        """The acknowledged writes that this edge's region does not have. AP writes get two seconds to reach every zone."""
+        """The acknowledged writes that cannot be read at `address`. Ignores the last two seconds, as AP writes may still be replicating."""
         settled = [write for write in self.acknowledged(since) if write.ended < time.time() - 2]
         stored = {entry.key for entry in kv_client(lab, f"https://{address}:{PORTS[self.mode]}").list(self.prefix)}
         return [write for write in settled if write.key not in stored]
@@ -94,7 +94,7 @@ def lab_dns(lab):
 
 @contextmanager
 def running(lab):
-    """An application for each library and mode."""
+    """Run one application for each HTTP library and mode during the block."""
     applications = [Application(lab, library, mode) for library in (holdfast_client, requests_session, httpx_http2) for mode in PORTS]
     with lab_dns(lab):
         for application in applications:

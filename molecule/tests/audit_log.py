@@ -6,7 +6,10 @@ WITHIN_SEC = 10
 
 
 def wait_for(fetch) -> list[dict]:
-    """Poll `fetch` until it returns entries. A poll can be slow, so fail only if an empty one started after the deadline."""
+    """Poll `fetch` until it returns entries.
+
+    A poll can be slow, so give up only when a poll that started after the deadline returns nothing.
+    """
     end = time.monotonic() + WITHIN_SEC
     while True:
         started = time.monotonic()

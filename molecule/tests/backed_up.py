@@ -14,7 +14,7 @@ def nodes(host) -> list[str]:
 
 
 def with_nodes(lab) -> list[str]:
-    """The hosts with nodes, of both regions."""
+    """The names of the hosts that run Redis nodes, in both regions."""
     return [name for name, host in lab.hosts.items() if host["zone"]]
 
 
@@ -25,7 +25,7 @@ def back_up(lab, hosts: Iterable[str]) -> None:
 
 
 def take_restore_point(lab, hosts: Iterable[str]) -> str:
-    """Takes backups, and returns a time between them and any later write."""
+    """Take backups, and return a restore point that is after them and before any later write."""
     back_up(lab, hosts)
     time.sleep(1)  # restore points have one-second resolution
     restore_point = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -16,7 +16,7 @@ from holdfast_client import Client as KvClient
 
 ROOT = Path(__file__).resolve().parents[2]
 
-# Without Molecule's Ansible settings, so that the commands under test run as they would for a user.
+# The environment without Molecule's Ansible settings, so that the commands under test run as they would for a user.
 USERS_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))}
 
 
@@ -34,7 +34,7 @@ def play(
 
 
 def vault() -> dict:
-    """The lab's secrets as they are now."""
+    """Decrypt the lab's vault, and return its current secrets."""
     return yaml.safe_load(VaultLib([("default", VaultSecret(paths.VAULT_PASSWORD.read_bytes()))]).decrypt(VAULT.read_bytes()))
 
 

@@ -29,7 +29,7 @@ class Fault:
     - `cleanup`: runs after the test.
     - `zone`: a zone whose clients are affected, so it gets no test load.
     - `pages`: whether a critical alert must fire.
-    - `short`: whether the gate tests this fault too.
+    - `short`: whether the default test run (bin/test) covers this fault too.
     """
 
     name: str

@@ -1,4 +1,4 @@
-"""Load during a change on the lab: 40 requests a second through DNS, in both modes.
+"""Measures the lab under load while a test changes it: 40 requests a second through DNS, in both modes.
 
 With more than two cores, set PROBE_REQUESTS=200. On two, that load leaves Ansible too little CPU for the proofs' time limits.
 """

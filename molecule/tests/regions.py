@@ -9,7 +9,7 @@ from programs import succeeded
 
 EVIDENCE = ROOT / ".lab" / "evidence"
 STALLED = "not measured: the probe itself stalled"
-#: The runbook's own failure, which accompanies any failed measurement.
+#: The reason that a record also lists whenever the measurement fails, whatever the cause.
 EVALUATION = "the runbook failed in the task: Check RTO and RPO"
 ATTEMPTS = 3
 REGION = ["holdfast", "region"]
@@ -17,14 +17,14 @@ REGION = ["holdfast", "region"]
 
 def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
     """Run a runbook, and return its process and record. `machine` is another operator's inventory and environment."""
-    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # earlier records may arrive from the monitors
+    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # used to ignore older records, which the run may fetch from the monitors
     done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {})
     runs = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
     return done, json.loads((runs[-1] / "record.json").read_text()) if runs else {}
 
 
 def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
-    """The drill was measured and passed."""
+    """Assert that the drill was measured and passed."""
     print({name: record.get(name) for name in ("verdict", "reasons", "rto_seconds", "loss_window_seconds", "lost_acked_total")})
     assert done.returncode == 0 and record["verdict"] == "passed", f"{record.get('reasons')}\n{done.stdout[-4000:]}"
     assert record["rto_seconds"] is not None
@@ -37,7 +37,7 @@ def only_stalled(record: dict) -> bool:
 
 
 def measured_drill(drill, undo) -> tuple[subprocess.CompletedProcess[str], dict]:
-    """Runs a drill that must pass. One that only stalled is undone and repeated."""
+    """Run a drill that must pass. If it fails only because the probe stalled, call `undo` and try again."""
     done, record = drill()
     for _ in range(ATTEMPTS - 1):
         if only_stalled(record):

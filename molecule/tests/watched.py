@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-#: How promtool and amtool log in.
+#: The HTTP client configuration, with credentials, for promtool and amtool.
 ACCESS = "/etc/holdfast/monitoring/amtool.yml"
 MONITORS = ("lab-ops1", "lab-dr1")
 
@@ -26,7 +26,10 @@ def alerts(lab, monitor: str, *filters: str) -> str:
 
 
 def fired(lab, since: float) -> dict[str, list[str]]:
-    """The series of each alert that would have notified somebody. DrillOverdue fires on any lab that is an hour old."""
+    """The series of the alerts that fired since `since`, by alert name.
+
+    Ignores Watchdog, which always fires, and DrillOverdue, which fires on any lab that is an hour old.
+    """
     raised = f'ALERTS{{alertstate="firing", alertname!~"Watchdog|DrillOverdue"}}[{time.time() - since:.0f}s]'
     found = {}
     for monitor in lab.watchers:

@@ -22,7 +22,7 @@ from holdfast import cli, moments
 from holdfast.backup.scratch_node import ScratchNode
 
 COMMAND = [sys.executable, "-m", "holdfast", "backup"]
-#: Like COMMAND, but finally prints its peak memory. The kernel resets that counter on exec.
+#: A script that runs `holdfast backup` and then prints its peak memory use (VmHWM, which the kernel resets on exec).
 MEASURED = """
 import json, re, sys
 from pathlib import Path
@@ -46,7 +46,7 @@ class Ran:
         return any(e["event"] == name for e in self.events)
 
     def refused(self, cause: str, code: int = 4) -> bool:
-        """Whether it exited with ``code``. Asserts that the refusal mentions ``cause`` and has a fix."""
+        """Assert that the refusal mentions ``cause`` and suggests a fix. Return whether the exit code is ``code``."""
         output = self.event("BACKUP_REFUSED")
         assert cause in output["why"], output
         assert output["cure"], output
@@ -64,7 +64,7 @@ class Backups:
     def run(self, *arguments: object) -> Ran:
         """Run the command in this process, because starting Python would take most of its time."""
         out = io.StringIO()
-        quiet = mock.patch("holdfast.telemetry.logs.configure")  # the test run's own logs stay as they are
+        quiet = mock.patch("holdfast.telemetry.logs.configure")  # do not reconfigure pytest's logging
         with quiet, contextlib.redirect_stdout(out), mock.patch.dict(os.environ, self.cluster.env("cp")):
             code = cli.main(["backup", *map(str, arguments)])
         return Ran(code, [json.loads(line) for line in out.getvalue().splitlines()])
@@ -117,13 +117,13 @@ def moment(to: float | str) -> str:
 
 
 def keys_of(directory: Path) -> set[str]:
-    """The service's keys that Redis has after a start on ``directory``."""
+    """Start a scratch Redis on ``directory`` and return its keys, except the internal ``holdfast:*`` ones."""
     with ScratchNode(directory) as node:
         return {key.decode() for key in node.ask((("KEYS", "*"),))[0] if not key.startswith(b"holdfast:")}
 
 
 def write(client: Any, number: int, value: bytes = b"x") -> str:
-    """A register as the service writes it; returns the key as it is on the node."""
+    """Store a CP value directly on a node, in the service's format. Return its Redis key."""
     key = f"cp:key{number}"
     client.hset(key, mapping={"t": f"00000001.{number:016x}.{'0' * 28}", "k": "v", "v": value})
     return key
@@ -149,10 +149,10 @@ def next_second(extra: float = 0.05) -> float:
 
 
 class Load:
-    """Writes new keys as fast as the node takes them, one by one, and rewrites its file again and again."""
+    """Background load on one node: one thread writes new keys, and another keeps triggering AOF rewrites."""
 
     def __init__(self, backups: Backups, first: int) -> None:
-        self.written: list[tuple[str, float, float]] = []  # key, begun, acknowledged
+        self.written: list[tuple[str, float, float]] = []  # (key, time sent, time acknowledged)
         self.rewrites = 0
         self._node, self._first, self._over = backups.node, first, threading.Event()
         self._threads = [threading.Thread(target=self._write), threading.Thread(target=self._rewrite)]
@@ -180,5 +180,6 @@ class Load:
         while not self._over.is_set():
             rewrite(client)
             self.rewrites += 1
-            # A file survives for two rewrites, so this gives the watcher enough time even on a busy machine.
+            # An AOF file survives for two rewrites. This pause gives the backup watcher time to hard-link it, even on a
+            # busy machine.
             self._over.wait(0.5)

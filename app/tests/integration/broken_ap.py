@@ -1,4 +1,7 @@
-"""The service with one line of an AP script taken away, for controls: ``python broken_ap.py BUILD replicate``."""
+"""Negative control: `holdfast` with a bug injected into an AP Lua script.
+
+Usage: ``python broken_ap.py BUILD replicate``.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,7 @@ import sys
 from holdfast import cli
 from holdfast.nodes import scripts
 
-#: build -> the script, what is taken out of it, what is put there instead.
+#: Build name -> (script name, text to replace, replacement).
 BUILDS = {
     "digest_without_values": ("AP_DIGEST", b" .. '\\n' .. value), 1, 16)", b"), 1, 16)"),
     "copies_without_marks": ("AP_SCAN", b"r[4] or ''", b"''"),

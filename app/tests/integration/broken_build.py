@@ -1,6 +1,6 @@
 """The service with one CP rule disabled, for negative controls: ``python broken_build.py BUILD serve``.
 
-The pure code is changed in the process that this starts, before the server forks. Production code has no such switch.
+The rule is monkeypatched before the server forks its workers. Production code has no switch to disable it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Negative control: `holdfast` whose lease never ends."""
+"""Negative control for automatic failover: `holdfast` with a serving lease that never expires."""
 
 from holdfast.cli import main
 from holdfast.region import lease

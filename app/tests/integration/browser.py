@@ -1,4 +1,4 @@
-"""A real browser without a network, driven over a pipe by the DevTools protocol: messages are JSON, ended by NUL."""
+"""Drives an offline Chromium through the DevTools protocol, as NUL-terminated JSON messages over pipes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from missing_programs import unavailable
 
 NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 TIMEOUT = 30.0
-#: The browser reads commands from descriptor 3 and answers on 4, whatever numbers the pipes have here.
+#: A launcher that moves our pipes to file descriptors 3 (commands) and 4 (replies), where Chromium expects them.
 BEGIN = "import os; from sys import argv as a; os.dup2(int(a[1]), 3); os.dup2(int(a[2]), 4); os.execv(a[3], a[3:])"
 
 
@@ -28,7 +28,11 @@ def program() -> str | None:
 
 
 class Browser:
-    """One tab. ``requests``: the URLs requested since the last ``open``. ``refused``: why any were blocked."""
+    """A headless browser with one tab.
+
+    ``requests`` lists the URLs requested since the last ``open``, and ``refused`` the reasons why requests were
+    blocked.
+    """
 
     def __init__(self, directory: Path) -> None:
         found = program()
@@ -88,7 +92,7 @@ class Browser:
         self._until(lambda: loader in self._loaded)
 
     def follow(self, link: str) -> None:
-        """Clicks what the selector finds and waits for the page it leads to."""
+        """Click the link that matches this CSS selector, and wait for the next page to load."""
         before = len(self._loaded)
         self.evaluate(f"document.querySelector({json.dumps(link)}).click()")
         self._until(lambda: len(self._loaded) > before)

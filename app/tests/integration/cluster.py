@@ -1,4 +1,4 @@
-"""Real redis-server and holdfast processes for the integration tests: started on free loopback ports, ended by pid."""
+"""Starts and stops real redis-server and holdfast processes for the integration tests, on free loopback ports."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def service_acl() -> str:
 _HANDED_OUT: set[int] = set()
 _FIRST_EPHEMERAL = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
 _PORTS = range(10_000, _FIRST_EPHEMERAL) or range(10_000, 65_536)
-#: Each xdist worker gets a disjoint slice.
+#: Each pytest-xdist worker gets its own share of the ports.
 _PROCESSES = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
 _OURS = _PORTS[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
 
@@ -92,7 +92,8 @@ class Tls:
     key: Path
 
 
-#: Python's arguments to run the package. As ``launch``, this gives a fresh interpreter, as measurements need.
+#: Python's arguments to run `holdfast`. Pass them as ``launch`` to get a fresh interpreter instead of the preloaded
+#: one, as tests that measure the process must.
 USUAL = ("-m", "holdfast")
 
 
@@ -111,12 +112,12 @@ def loaded_server() -> str:
 
 
 def program(launch: tuple[str, ...] | None) -> list[str]:
-    """The command line for `holdfast`. ``launch`` None selects the preloaded interpreter."""
+    """The command line for `holdfast`. ``launch`` holds Python's arguments; None selects the preloaded interpreter."""
     return [sys.executable, *launch] if launch else [loaded(), *USUAL]
 
 
 class Node:
-    """One redis-server with the configuration that matters, as a node of the deployment would have it."""
+    """One redis-server process, configured like a deployed node in the settings that affect the tests."""
 
     def __init__(self, name: str, directory: Path, tls: Tls | None = None) -> None:
         self.name, self.directory, self.tls = name, directory, tls
@@ -316,7 +317,7 @@ def quote(text: str) -> str:
 
 
 class Cluster:
-    """Three nodes, bootstrapped, and whatever processes a test asks for."""
+    """Three bootstrapped Redis nodes, and the holdfast processes that a test starts against them."""
 
     def __init__(self, root: Path, tls: Tls | None = None) -> None:
         self.root, self.tls = root, tls

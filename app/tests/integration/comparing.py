@@ -1,4 +1,4 @@
-"""The commands `holdfast region compare` and `replay`, run as a person would."""
+"""Helpers that run `holdfast region compare` and `holdfast region replay` as an operator would."""
 
 from __future__ import annotations
 

@@ -15,7 +15,7 @@ from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, lineariza
 NO_ANSWER = Reply(0, {}, b"", 0.0)
 #: Clients move to a new key every KEY_SEC, which keeps each history short enough to check.
 KEY_SEC, TTL_SEC, LEASE_SEC = 0.7, 0.05, 0.5
-#: Deadlines are whole milliseconds.
+#: A margin for rounding, because the service stores expiry times in whole milliseconds.
 ROUNDING_SEC = 0.002
 
 
@@ -76,13 +76,20 @@ class Mix:
 
 
 class SharedCounter:
-    """The value holds the total and each client's last increment, so that a client can resolve an unknown outcome."""
+    """A counter that several clients increment with compare-and-set.
+
+    The value holds the total and each client's own count, so that a client can find out whether a write with an unknown
+    outcome was applied.
+    """
 
     def __init__(self) -> None:
         self.increments: Counter[str] = Counter()
 
     def step(self, app: App, rnd: Random) -> None:
-        """Returns only when its increment is known to be applied. One client per instance."""
+        """Increment the counter once, retrying until it is known to have worked.
+
+        Use only one client per app instance: the instance's port identifies the client.
+        """
         client = str(app.port)
         mine = self.increments[client] + 1
         while True:
@@ -103,7 +110,11 @@ class SharedCounter:
 
 
 class Lock:
-    """A holder counts its lease from the moment it sent the request. Some never release it."""
+    """A lock with a TTL, for which several clients compete.
+
+    A holder counts its lease from the moment it sent the request. Some holders let the lock expire instead of releasing
+    it.
+    """
 
     def __init__(self) -> None:
         #: (start, end, fencing token) of each grant.

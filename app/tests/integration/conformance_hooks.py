@@ -12,7 +12,8 @@ def before_call(_context, case, **_options):
     if not case.meta.generation.mode.is_positive:
         return
     for name in ("If-Match", "If-None-Match"):
-        if case.headers.get(name) == "0":  # the coverage phase's filler, although the header's pattern excludes it
+        # Schemathesis's coverage phase sends "0" as a placeholder, although the header's pattern forbids it.
+        if case.headers.get(name) == "0":
             case.headers[name] = "*"
     if case.method in ("PUT", "DELETE") and "If-Match" in case.headers:
         case.headers.pop("If-None-Match", None)

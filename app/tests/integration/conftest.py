@@ -21,13 +21,13 @@ def _made(path: Path) -> Iterator[Cluster]:
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """A cluster for tests that leave the nodes alone."""
+    """A cluster shared by a module's tests, which must not break its nodes."""
     yield from _made(tmp_path_factory.mktemp("cluster"))
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """A cluster of its own, for tests that break things."""
+    """A new cluster for each test, for tests that inject faults."""
     yield from _made(tmp_path)
 
 

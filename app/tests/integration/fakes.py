@@ -12,7 +12,10 @@ from urllib.parse import unquote
 
 
 class FakeService:
-    """In memory, in a thread of its own. ``misbehave`` may change or drop (None) what a write stores."""
+    """An in-memory fake of the HTTP API, running in its own thread.
+
+    The ``misbehave`` hook returns the value that a write stores, or None to drop the write.
+    """
 
     def __init__(self, host: str = "127.0.0.1", port: int = 0, tls: ssl.SSLContext | None = None) -> None:
         self.values: dict[str, tuple[str, str]] = {}

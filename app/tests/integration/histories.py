@@ -18,7 +18,10 @@ AUTHORIZATION = {"Authorization": f"Bearer {TOKENS['boss']}"}
 
 
 class Histories:
-    """``ports``: the app instances. The clients run in threads; read the results after ``stop``."""
+    """Runs client threads against the app instances on ``ports``, and records each key's operations.
+
+    Read the results after ``stop``.
+    """
 
     def __init__(self, ports: list[int], key_seconds: float, seed: int) -> None:
         self._ports, self._key_seconds, self._seed = ports, key_seconds, seed
@@ -26,7 +29,7 @@ class Histories:
         self.never: dict[str, set[str]] = {}
         self._running: dict[tuple[str, str], float] = {}
         self.outcomes: Counter[str] = Counter()
-        #: The only instance whose writers write now; None: all do.
+        #: The index of the only app instance that gets writes at present, or None if all instances get them.
         self.writing: int | None = None
         self._lock = threading.Lock()
         self._over = threading.Event()
@@ -50,7 +53,7 @@ class Histories:
         """The first linearizability violation, or None."""
         with self._lock:
             for key, done in self.ops.items():
-                # A write that is running may have been read already.
+                # Include the writes still in flight, because a read may already have returned their values.
                 ops = done + [Op(at, INFINITY, "write", v) for (k, v), at in self._running.items() if k == key]
                 seen = {op.value for op in ops if op.kind == "read"} & self.never.get(key, set())
                 if seen:
@@ -61,7 +64,7 @@ class Histories:
         return None
 
     def read_all(self, port: int) -> int:
-        """One more read of every key; returns how many were answered."""
+        """Read every key once more, and return how many of the reads were answered."""
         connection, answered = Connection(port), 0
         for key in list(self.ops):
             answered += self._read(connection, key)

@@ -1,4 +1,6 @@
-"""`holdfast region promote` that kills a node (process ID VICTIM) after all are marked and before any is promoted.
+"""`holdfast region promote`, patched to kill the node whose process ID is $VICTIM.
+
+The kill comes after all nodes are marked as recovering, and before any is promoted.
 
 Usage: ``python interrupted_promotion.py region promote ...``.
 """

@@ -29,7 +29,7 @@ class Path:
 
 
 class Proxies:
-    """All paths of a test, in one thread. Ends everything on ``stop``."""
+    """Runs all of a test's proxies in one background thread. ``stop`` closes their listeners and connections."""
 
     def __init__(self) -> None:
         self._loop = asyncio.new_event_loop()
@@ -39,7 +39,7 @@ class Proxies:
         self._tasks: set[asyncio.Task[None]] = set()
 
     def path(self, target: int) -> Path:
-        """A path to 127.0.0.1:``target``; its ``port`` is where processes connect."""
+        """Start a proxy to 127.0.0.1:``target``. Clients connect to the returned path's ``port``."""
         path = Path(target)
         asyncio.run_coroutine_threadsafe(self._listen(path), self._loop).result(5)
         return path

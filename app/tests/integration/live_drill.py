@@ -1,4 +1,4 @@
-"""A drill without Ansible: the real probe, stopped, verified and evaluated as role `drill` does it."""
+"""A drill without Ansible: runs the real probe, verifies its writes and evaluates the result, like role `drill`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from holdfast.probe.records import decode, stamp
 
 
 class LiveDrill:
-    """``access``: the options that `run` and `verify` share."""
+    """One drill, recorded in ``directory``. ``access`` holds the options for both `probe run` and `probe verify`."""
 
     def __init__(self, directory: Path, *access: str) -> None:
         self.log, self._directory, self._access = directory / "probe.jsonl", directory, access
@@ -58,7 +58,10 @@ class LiveDrill:
         verify(self.log, f"--wait={wait}", *self._access)
 
     def report(self) -> tuple[int, dict[str, Any]]:
-        """Exit code and record. A busy test machine may stall the probe, which is not under test here."""
+        """Evaluate the drill, and return the exit code and the drill's record.
+
+        The limits on probe stalls are relaxed, because a busy test machine may stall the probe.
+        """
         with patch.multiple(measure, MAX_STALL_SEC=60, MAX_STALLED_SHARE=1, MAX_UNSENT_SHARE=1):
             code = main(["evidence", "report", str(self._directory)])
         return code, json.loads((self._directory / "record.json").read_text())

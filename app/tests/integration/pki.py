@@ -13,7 +13,7 @@ def openssl(*arguments: str) -> None:
 
 
 def authority(root: Path, name: str) -> Path:
-    """Make ``name``.crt and ``name``.key; returns the path without the ending."""
+    """Create a CA as ``name``.crt and ``name``.key. Return their path without the extension."""
     key, cert = str(root / f"{name}.key"), str(root / f"{name}.crt")
     extension = "keyUsage=critical,keyCertSign,cRLSign"
     openssl(

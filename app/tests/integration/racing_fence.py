@@ -1,7 +1,10 @@
-"""`holdfast region fence` with a competing guard change just before its own, as during settling.
+"""`holdfast region fence`, patched so that a competitor changes each guard just before the command does.
 
-RACES: the number of races per node. FENCES: the competitor fences at this epoch instead. ATTEMPTS: overrides the number
-of attempts, for the negative control.
+This race can happen while a promoted region settles. Environment variables:
+
+- RACES: how many times the competitor wins on each node.
+- FENCES: if set, the competitor fences the node at this epoch, instead of raising its membership epoch.
+- ATTEMPTS: overrides how often the command tries, for the negative control.
 """
 
 import os

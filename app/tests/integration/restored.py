@@ -53,7 +53,7 @@ class Restorable(Region):
         return self.nodes[name].directory / "data.before"
 
     def undo_restore(self, name: str) -> None:
-        """Undo ``put_back``. One node is also marked as recovering, as the `restore` role does."""
+        """Undo ``restore_to``. The data of db_g2 is also marked as recovering, as the `restore` role does."""
         if name == "db_g2":
             assert self.stores[name].run("mark", "--directory", self.kept(name)).code == 0
         self.nodes[name].kill()

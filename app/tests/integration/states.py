@@ -12,12 +12,15 @@ def state(serial: int = 1, **more: object) -> bytes:
 
 
 def encrypted(size: int) -> bytes:
-    """``size``: bytes before encryption."""
+    """A state that looks encrypted, with ``size`` random bytes as its base64-encoded payload."""
     return state(encrypted_data=base64.b64encode(random.Random(1).randbytes(size)).decode())
 
 
 def typical(size: int) -> bytes:
-    """Resources of 80 types, each with dozens of default attributes and three random ones. Not indented."""
+    """A realistic state of about ``size`` bytes, as JSON without indentation.
+
+    It has resources of 80 types, each with dozens of default attributes and three random ones.
+    """
     rng, resources = random.Random(1), []
     words = ["".join(rng.choices(string.ascii_lowercase, k=rng.randint(4, 9))) for _ in range(500)]
     defaults = [None, False, "", [], 0, "default"]

@@ -71,7 +71,7 @@ def test_staleness_is_unknown_without_a_replicator_and_low_when_idle(cluster: Cl
     assert app.read("k").json["staleness_ms"] > 1000, "a dead replicator shows as growing lag"
 
 
-def test_local_node_down_uses_another_zone_and_catches_up_afterwards(cluster: Cluster) -> None:
+def test_ap_uses_another_zone_while_the_local_node_is_down_and_the_node_then_catches_up(cluster: Cluster) -> None:
     apps, _ = start(cluster)
     wait_for("caught up", lambda: apps[0].read("x").status == 404)
     cluster.nodes["db_g1"].kill()
@@ -107,7 +107,7 @@ def test_a_delete_is_not_undone_by_an_older_write_elsewhere(cluster: Cluster) ->
     assert [a.read("k").status for a in apps] == [404, 404, 404]
 
 
-def test_gap_and_new_incarnation_lead_to_a_full_merge(cluster: Cluster) -> None:
+def test_an_outbox_gap_and_a_new_incarnation_each_trigger_a_full_merge(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     replicator = cluster.run("replicate", "ap", "db_g2")
     wait_for("first merge", lambda: replicator.metric('ap_full_merges_total{node="db_g1"}') == 1)
@@ -148,7 +148,7 @@ def test_the_outbox_is_trimmed_behind_the_slowest_peer_and_capped(cluster: Clust
     wait_for("convergence", lambda: converged(cluster))
 
 
-def test_the_outbox_is_capped_in_bytes_and_the_peer_merges(cluster: Cluster) -> None:
+def test_the_outbox_is_capped_in_bytes_and_a_lagging_peer_catches_up_by_a_full_merge(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     cluster.run("replicate", "ap", OUTBOX_MAX_BYTES="200000", OUTBOX_MAX_ENTRIES="1000")
     client = cluster.nodes["db_g1"].client()
@@ -161,7 +161,7 @@ def test_the_outbox_is_capped_in_bytes_and_the_peer_merges(cluster: Cluster) -> 
     wait_for("by one merge", lambda: behind.metric('ap_full_merges_total{node="db_g1"}') == 1)
 
 
-def test_a_version_from_the_future_is_parked_and_applied_when_its_time_has_come(cluster: Cluster) -> None:
+def test_a_future_dated_write_is_parked_until_the_clock_reaches_its_timestamp(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     replicator = cluster.run("replicate", "ap", "db_g2")
     wait_for("first merge", lambda: replicator.metric('ap_full_merges_total{node="db_g1"}') == 1)
@@ -201,7 +201,7 @@ def test_a_session_token_gives_read_your_writes_across_zones(cluster: Cluster) -
 
 
 @pytest.mark.parametrize("state", ["recovering", "fenced"])
-def test_a_node_that_is_no_member_is_not_used(cluster: Cluster, state: str) -> None:
+def test_ap_writes_skip_a_node_that_is_not_a_member(cluster: Cluster, state: str) -> None:
     app = cluster.run("serve", "ap")
     assert app.write("k", "1").json["acks"] == ["db_g1"]
     cluster.nodes["db_g1"].client().hset("holdfast:guard", "state", state)

@@ -1,4 +1,4 @@
-"""AP writes keep away from a node whose clock is known to be bad, and return to it when it is right again."""
+"""AP writes avoid a node whose clock is skewed, and use that node again once its clock is correct."""
 
 from __future__ import annotations
 
@@ -9,12 +9,13 @@ from cluster import App, Cluster, wait_for
 from test_parked import parked
 from wrong_clock import WrongClock
 
-#: With the default of 500 ms, readings slower than 125 ms are discarded, and a busy machine is often that slow.
+#: MAX_CLOCK_DRIFT_MS for these tests. With the default of 500 ms, clock readings that take over 125 ms are discarded,
+#: and a busy machine is often that slow.
 DRIFT_MS = 2000
 
 
 def start(cluster: Cluster, *clocks: WrongClock) -> App:
-    """An AP instance of the first zone that reaches the first nodes through the proxies."""
+    """Start an AP instance in db_g1's zone. It reaches db_g1, db_g2, ... through ``clocks``, as many as are given."""
     ports = {f"db_g{i}": clock.port for i, clock in enumerate(clocks, 1)}
     nodes = ",".join(f"{n}=127.0.0.1:{ports.get(n, node.port)}" for n, node in cluster.nodes.items())
     return cluster.run("serve", "ap", NODES=nodes, MAX_CLOCK_DRIFT_MS=str(DRIFT_MS))
@@ -32,7 +33,7 @@ def test_writes_go_to_a_zone_whose_clock_is_good(cluster: Cluster, clocks: list[
     app = start(cluster, clocks[0])
     assert app.write("k", "1").json["acks"] == ["db_g1"]
     wait_for("the clock offset is measured", lambda: abs(app.metric('node_clock_offset_ms{node="db_g1"}')) < 100)
-    clocks[0].ahead_ms = 1800  # below the drift itself, above 0.8 of it
+    clocks[0].ahead_ms = 1800  # below DRIFT_MS, but above the 80% of it at which a clock counts as bad
     wait_for("known to be bad", lambda: app.metric('node_clock_good{node="db_g1"}') == 0)
     assert app.write("k", "2").json["acks"] == ["db_g2"]
     assert app.metric('node_clock_good{node="db_g2"}') == 1, "one bad clock does not make the others look bad"
@@ -49,7 +50,9 @@ def test_writes_go_to_a_zone_whose_clock_is_good(cluster: Cluster, clocks: list[
     wait_for("in both streams", lambda: logged() == expected)
 
 
-def test_a_bad_clock_is_still_written_to_when_no_other_node_answers(cluster: Cluster, clocks: list[WrongClock]) -> None:
+def test_a_node_with_a_bad_clock_still_takes_writes_when_the_other_nodes_are_down(
+    cluster: Cluster, clocks: list[WrongClock]
+) -> None:
     app = start(cluster, clocks[0])
     clocks[0].ahead_ms = -8000
     wait_for("known to be bad", lambda: app.metric('node_clock_good{node="db_g1"}') == 0)

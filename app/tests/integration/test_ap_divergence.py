@@ -9,7 +9,8 @@ from test_ap import ZONES, contents, converged, start
 
 from holdfast.ap import divergence
 
-#: Two cycles must differ, and entries must have left the lag window.
+#: The anti-entropy interval, and the time allowed for a repair, in seconds. A difference is repaired only after two
+#: checks have seen it and the entry is older than divergence.LAG_MS.
 PERIOD = "1"
 BOUND = divergence.LAG_MS / 1000 + 45
 
@@ -36,8 +37,8 @@ def test_damage_on_one_node_is_found_repaired_and_reported(cluster: Cluster) -> 
     wait_for("convergence", lambda: converged(cluster))
     wanted = contents(cluster, "db_g1")
     client = cluster.nodes["db_g2"].client()
-    client.delete("ap:k1", "ap:k2", "ap:k3")  # written by db_g2 and db_g3; a tombstone
-    for name in ("db_g1", "db_g2"):  # its origin db_g1 loses it too, so only db_g3 still has it
+    client.delete("ap:k1", "ap:k2", "ap:k3")  # k1 was written on db_g2, k2 on db_g3; k3 is a tombstone
+    for name in ("db_g1", "db_g2"):  # k6 is also lost on its origin db_g1, so only db_g3 still has it
         assert cluster.nodes[name].client().delete("ap:k6") == 1
     client.hset("ap:changed", mapping=old)
     outdated = dict(old) | {b"v": b"outdated"}
@@ -59,7 +60,7 @@ def zone_of(app: App) -> str:
     return next(e["local_node"] for e in app.entries() if e["event"] == "REPLICATE_STARTED")
 
 
-def test_a_busy_healthy_system_reports_nothing(cluster: Cluster) -> None:
+def test_a_healthy_cluster_under_load_reports_no_divergence(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD)
     end = time.monotonic() + divergence.LAG_MS / 1000 + 8
     number = 0

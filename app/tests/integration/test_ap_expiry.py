@@ -13,7 +13,10 @@ BINARY = bytes(range(256))
 
 
 def plant(cluster: Cluster, nodes: tuple[str, ...], key: str, written_ms: int, kind: str, value: bytes = b"x") -> None:
-    """An entry that is in no outbox, so that only anti-entropy or the collector can spread it."""
+    """Store an AP entry on these nodes, bypassing the outbox.
+
+    Only anti-entropy or the tombstone collector can then spread it.
+    """
     for node in nodes:
         entry = {"ver": str(Version(1, written_ms, 0, "db_g1")), "k": kind, "v": value}
         cluster.nodes[node].client().hset(f"ap:{key}", mapping=entry)
@@ -24,7 +27,7 @@ def listed(app: App) -> list[str] | None:
     return [item["key"] for item in reply.json["items"]] if reply.json.get("source") == "db_g3" else None
 
 
-def test_expired_values_leave_every_node_and_older_values_do_not_return(cluster: Cluster) -> None:
+def test_expired_values_are_collected_on_every_node_without_resurrecting_older_values(cluster: Cluster) -> None:
     plant(cluster, ZONES, "lasting", 1000, "v e=99999999999999")
     writer, reader = (cluster.run("serve", "ap", zone, DATA_FORMAT="2") for zone in ("db_g1", "db_g3"))
     replicators = [cluster.run("replicate", "ap", z, DATA_FORMAT="2", TOMBSTONE_GRACE_SEC="0.5") for z in ZONES]
@@ -57,7 +60,7 @@ def test_expired_values_leave_every_node_and_older_values_do_not_return(cluster:
     assert not [e for r in replicators for e in r.entries() if e["level"] == "ERROR"]
 
 
-def test_digests_cover_deadlines_and_leave_out_what_may_be_collected(cluster: Cluster) -> None:
+def test_digests_include_expiry_times_and_omit_collectable_entries(cluster: Cluster) -> None:
     collected, ended = 5000, 9000
     entries = {"old and expired": (5000, 9000), "young": (5001, 6000), "lasting": (1000, 9001)}
     for key, (written, expires) in entries.items():

@@ -45,7 +45,7 @@ def test_a_write_that_reaches_its_node_after_the_deadline_is_rejected(cluster: C
     assert overtaken(cluster, running(cluster)) == "B"
 
 
-def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluster: Cluster) -> None:
+def test_an_abandoned_write_is_rejected_even_if_the_link_delay_is_asymmetric(cluster: Cluster) -> None:
     """A slow request makes the node's clock look further ahead than it is, by up to the whole round trip."""
     proxies = Proxies()
     try:
@@ -57,7 +57,10 @@ def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluste
             return app.write(key, "in time").json.get("acks") == ["db_g1"]
 
         def sent_and_abandoned() -> bool:
-            """False if the write queued behind a clock reading for so long that it was never sent."""
+            """Delay a write until the app gives up on the local node, and return whether the write was sent to it.
+
+            It is never sent if it queues behind a clock reading for too long.
+            """
             wait_for("a quick reading of the clock", lambda: not math.isnan(app.metric(offset)))
             wait_for("the node takes writes", lambda: taken_at_home("k"))
             own.request_delay = 0.3
@@ -66,7 +69,7 @@ def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluste
             with ThreadPoolExecutor(1) as pool:
                 reply = pool.submit(app.write, "k", "abandoned")
                 wait_for("the write", lambda: b"abandoned" in own.last_request or reply.done(), pause=0.002)
-                sent, own.request_delay = not reply.done(), 0.1  # what follows does not overtake it
+                sent, own.request_delay = not reply.done(), 0.1  # later requests cannot overtake the write
             assert reply.result().json.get("acks") != ["db_g1"]
             return sent
 
@@ -78,13 +81,13 @@ def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluste
 
 
 def test_control_without_a_deadline_the_delayed_write_wins(cluster: Cluster) -> None:
-    """Retries, because A is never sent if it queues behind a clock reading that is in flight when the node pauses."""
+    """The test retries, because write A is never sent if it queues behind a clock reading when the node pauses."""
     app = running(cluster, BROKEN)
     wait_for("a write that was sent", lambda: overtaken(cluster, app) == "A", 60)
 
 
 def test_a_write_to_a_hung_node_with_an_unknown_clock_is_not_retried_elsewhere(cluster: Cluster) -> None:
-    """Otherwise it could be acknowledged elsewhere, be overwritten, and reappear when the node resumes."""
+    """A retried write could be acknowledged elsewhere, be overwritten, and reappear when the hung node resumes."""
     app = cluster.run("serve", "ap", launch=BROKEN, LATEST="none")
     assert wait_for("the node knows the script", lambda: app.write("k", "before").status == 200)
     node = cluster.nodes["db_g1"]
@@ -98,7 +101,7 @@ def test_a_write_to_a_hung_node_with_an_unknown_clock_is_not_retried_elsewhere(c
 
 
 def test_full_nodes_take_writes_again_once_the_missing_zone_is_back(cluster: Cluster) -> None:
-    """Outboxes fill the other nodes while a zone is down. Once it catches up, they are trimmed despite being full."""
+    """While a zone is down, the other nodes' outboxes fill their memory. Trimming must work on those full nodes."""
     apps, _replicators = start(cluster, OUTBOX_MAX_BYTES="1073741824")
     wait_for("caught up", lambda: apps[0].read("k").status == 404)
     away = cluster.nodes["db_g3"]

@@ -15,7 +15,7 @@ RARE_BEATS = (str(Path(__file__).with_name("rare_beats.py")),)
 
 
 def counted(cluster: Cluster, command: str, what: str = "calls") -> int:
-    """A command counter from the origin's INFO commandstats."""
+    """Read a counter from INFO commandstats on db_g1, the node that takes the writes."""
     return int(cluster.nodes["db_g1"].client().info("commandstats").get(f"cmdstat_{command}", {}).get(what, 0))
 
 

@@ -1,4 +1,7 @@
-"""A script's multi-command writes survive a restart, for which Redis replays the AOF as the user `default`."""
+"""Writes made by Lua scripts survive a restart.
+
+Redis replays the AOF as the ACL user `default`, so that user needs permission for them.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,10 @@ FINE = "user default off resetpass ~* &* +@all"
 
 
 def restart(cluster: Cluster, rule: str) -> tuple[dict[bytes, dict[bytes, bytes]], bytes | None, int]:
-    """Kill db_g1 and start it with ``rule`` for the user default: (AP values, last sequence number, outbox length)."""
+    """Restart db_g1 with ``rule`` as the ACL of the user `default`.
+
+    Return (AP values, last sequence number, outbox length).
+    """
     node = cluster.nodes["db_g1"]
     node.kill()
     node.start(default=rule)
@@ -32,7 +38,7 @@ def test_ap_writes_survive_the_restart_of_their_node(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("rule", ["user default off", "user default off resetkeys resetchannels -@all"])
 def test_control_ap_writes_are_not_loaded_if_the_default_user_lacks_permissions(cluster: Cluster, rule: str) -> None:
-    """If this fails, Redis has fixed the problem and the ACL rule can be tightened again."""
+    """If this test fails, Redis no longer checks ACLs during AOF replay, and `default` can lose its permissions."""
     app = cluster.run("serve", "ap")
     assert app.write("k", "x").status == 200
     before = contents(cluster, "db_g1")

@@ -35,7 +35,7 @@ def run(cluster: Cluster, node: str, script: scripts.Script, keys: list[Any], ar
 
 
 def page(cluster: Cluster, node: str, key: bytes, entry: dict[bytes, bytes], mark: bytes) -> list[Any]:
-    """Apply a one-entry bulk copy page that was requested when the node's mark was ``mark``."""
+    """Apply a full-merge page with one entry, as if requested when the node's collection mark was ``mark``."""
     keys = ["holdfast:guard", "holdfast:peers", "holdfast:ap", "holdfast:parked", b"ap:" + key]
     args = [*guard(cluster, node).expectation(), "db_g1", "*", mark, 500, 1, key]
     return run(cluster, node, scripts.AP_APPLY, keys, [*args, entry[b"ver"], entry[b"k"], entry[b"v"], b""])
@@ -76,7 +76,7 @@ def test_tombstones_are_collected_and_delayed_messages_resurrect_nothing(cluster
     before = checks(replicators)
     wait_for("the comparison went on", lambda: checks(replicators) >= before + 3)
     assert repaired(replicators) == 0, "zones that remove at different moments are no divergence"
-    # Negative control: with the current mark, the same page is accepted.
+    # Negative control: with the node's current collection mark, the same page is accepted and resurrects the key.
     assert page(cluster, "db_g1", b"gone1", old, mark(cluster, "db_g1"))[0] == b"OK"
     assert apps[0].read("gone1").json["value"] == "value"
 
@@ -109,7 +109,7 @@ def test_a_lost_tombstone_is_resent_and_then_collected(cluster: Cluster) -> None
     apps[0].write("k", "x")
     apps[0].delete("k")
     wait_for("everywhere", lambda: converged(cluster) and entries(cluster)["db_g2"] == 1, pause=0.005)
-    for node in ("db_g1", "db_g2"):  # as if a removal had not reached db_g3
+    for node in ("db_g1", "db_g2"):  # as if the tombstone had been collected everywhere but on db_g3
         cluster.nodes[node].client().delete("ap:k")
     wait_for("collected", lambda: set(entries(cluster).values()) == {0})
 
@@ -124,7 +124,7 @@ def test_a_restored_disk_resurrects_no_deleted_key(cluster: Cluster) -> None:
     apps[0].delete("gone")
     wait_for("collected", lambda: set(entries(cluster).values()) == {1})
     replicators.pop().stop()
-    client.hset("ap:gone", mapping=gone)  # as a restored disk would
+    client.hset("ap:gone", mapping=gone)  # bring back the deleted key, as restoring an old disk would
     client.hset("ap:only-here", mapping={**kept, b"ver": state[b"hlc"].join([b"00000001.", b".db_g3"])})
     client.delete("holdfast:ap")
     client.hset("holdfast:ap", mapping=state)

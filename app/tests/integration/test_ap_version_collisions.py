@@ -1,4 +1,7 @@
-"""Nodes converge when one version has two values, and a full merge of a restamp removes the replaced version."""
+"""AP nodes converge when they hold different values under one version.
+
+Also, after a future-dated write is restamped (given a current version), a full merge removes its old version.
+"""
 
 from __future__ import annotations
 
@@ -138,7 +141,7 @@ def test_negative_control_a_merge_without_the_replaced_versions_leaves_them_park
     assert len(reader.hkeys("holdfast:parked")) == 3 + len(kept)
 
 
-def test_a_version_that_was_replaced_is_never_minted_again(cluster: Cluster) -> None:
+def test_a_version_replaced_by_a_restamp_is_never_issued_again(cluster: Cluster) -> None:
     app, client = cluster.run("serve", "ap"), cluster.nodes["db_g1"].client()
     at = far_ahead(cluster)[:12]
 

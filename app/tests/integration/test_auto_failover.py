@@ -31,7 +31,8 @@ def test_a_partitioned_region_stops_before_the_standby_starts(world, tmp_path, l
     launch = None if leased else (__file__.replace("test_auto_failover", "broken_lease"),)
     old, old_ap = world.west.run("serve", "cp", launch=launch), world.west.run("serve", "ap")
     new = world.east.run("serve", "cp")
-    world.set_rpo(19, *zip(NAMES))  # enough for the detection and one lease, but not for the wait as well
+    # An RPO of 19 s covers the detection time and one lease, but not also the standby's wait before it promotes.
+    world.set_rpo(19, *zip(NAMES))
     world.arm()
     with client(old, "old") as stayed, client(new, "new") as followed:
         wait_for("west serves", lambda: acknowledged(stayed))
@@ -90,12 +91,12 @@ def test_losing_the_witness_or_the_standby_fails_no_request(world):
 
     for switch in ("on", "off"):
         assert world.auto(switch)[0] == 0
-        world.west.nodes["db_g1"].client().hdel("holdfast:guard", "failover")  # as after a repair
+        world.west.nodes["db_g1"].client().hdel("holdfast:guard", "failover")  # a repair drops this field
         wait_for("the agent sets the switch", lambda wanted=switch: world.switches() == [wanted] * 3)
 
 
 @pytest.mark.long
-def test_takeover_is_paused_by_a_runbook_and_refused_over_the_rpo_but_can_be_claimed_manually(world):
+def test_a_runbook_or_an_exceeded_rpo_blocks_automatic_failover_but_a_manual_claim_works(world):
     old = world.west.run("serve", "cp")
     world.arm()
     lock = world.east.root / "runbook.lock"
@@ -147,7 +148,7 @@ def reactivate(world, fence, *command):
     assert (code, world.held("state"), world.switches()) == (0, "off", ["off"] * 3), stderr
 
 
-def test_arming_is_refused_until_it_is_safe_and_opening_or_restoring_disarms(world):
+def test_unsafe_arming_is_refused_and_opening_or_restoring_a_region_disarms_failover(world):
     def refused(cause, **extra):
         code, _, stderr = world.auto("on", **extra)
         assert (code, world.held("state")) in ((6, "off"), (6, "")), stderr
@@ -157,7 +158,7 @@ def test_arming_is_refused_until_it_is_safe_and_opening_or_restoring_disarms(wor
     unleased = world.west.run("serve", "cp", WITNESS="")
     refused("WITNESS")
     unleased.stop()
-    world.witness.client().hset("holdfast:witness", "term", 0)  # restored
+    world.witness.client().hset("holdfast:witness", "term", 0)  # as if the witness had been restored from a backup
     refused("holdfast region auto off")
     world.witness.client().flushall()
     refused("holdfast region auto off")

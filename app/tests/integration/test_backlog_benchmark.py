@@ -1,4 +1,4 @@
-"""The backlog benchmark runs and measures a drain that is complete."""
+"""The backlog benchmark measures how fast an AP replication backlog drains, and checks that no entry is lost."""
 
 from __future__ import annotations
 

@@ -70,8 +70,8 @@ def test_rewrites_between_two_backups_lose_no_history(backups: Backups, tmp_path
         assert backups.keys_at(to, tmp_path / str(number)) == set(keys[:number])
 
 
-def test_without_a_watch_lost_history_is_known_and_refused(backups: Backups, tmp_path: Path) -> None:
-    """Negative control for the previous test: without hard links, the rewrites delete the history."""
+def test_without_the_backup_watcher_a_restore_into_lost_history_is_refused(backups: Backups, tmp_path: Path) -> None:
+    """Negative control for the previous test: without the watcher's hard links, AOF rewrites delete the history."""
     client = backups.node.client()
     before = backups.collect()
     assert before.has("BACKUP_NOT_WATCHED")
@@ -114,12 +114,12 @@ def test_a_restored_node_does_not_vote_before_repair(backups: Backups, tmp_path:
         rewrite(node.client())
         next_second()
         rewrite(node.client())
-        assert not backups.collect().has("BACKUP_LINE_BEGAN")  # and the watcher now follows it
+        assert not backups.collect().has("BACKUP_LINE_BEGAN")  # the watcher follows the restored directory
     app.stop()
 
 
 def test_a_marked_old_data_directory_does_not_vote_before_repair(backups: Backups, tmp_path: Path) -> None:
-    """The directory misses later writes. The unmarked round is the negative control."""
+    """The old directory lacks later writes. The first round skips `backup mark`, as a negative control."""
     cluster, node, aside = backups.cluster, backups.node, tmp_path / "aside"
     app = cluster.run("serve")
     assert app.write("kept", "1").status == 200
@@ -147,7 +147,7 @@ def test_a_marked_old_data_directory_does_not_vote_before_repair(backups: Backup
 
 
 def test_mark_refuses_a_missing_or_truncated_aof(backups: Backups, tmp_path: Path) -> None:
-    """Redis would reject a command appended to a partial one or, worse, read it as an argument."""
+    """`backup mark` appends a command. After a partial command, Redis would reject it or read it as an argument."""
     assert backups.run("mark", "--directory", tmp_path).refused("No such file")
     backups.node.kill()
     try:
@@ -167,7 +167,8 @@ def test_verify_checks_every_key_and_detects_a_single_wrong_one(backups: Backups
     client, into = backups.node.client(), tmp_path / "r"
     for number in range(40):
         write(client, number)
-    client.set("holdfast:session:x", "1", px=1500)  # expires, possibly between two starts
+    # This key may expire between two of the Redis starts that `backup verify` makes.
+    client.set("holdfast:session:x", "1", px=1500)
     assert backups.collect("--census").code == 0
     write(client, 1_000_000)
     client.hset("cp:key5", mapping={"t": "00000001.ffffffffffffffff." + "0" * 28, "v": "younger"})
@@ -202,13 +203,13 @@ def test_truncation_and_a_flipped_bit_are_noticed(backups: Backups, tmp_path: Pa
     write(client, 1, b"v" * 5000)
     backups.collect("--census")
     files = [p for p in (backups.store / "files").rglob("*") if p.is_file()] + list((backups.store / "sets").iterdir())
-    assert len(files) == 4  # base, piece, census, set
+    assert len(files) == 4  # the AOF base, an incremental piece, the key census, and the backup set's manifest
     for number, path in enumerate(files):
         whole = path.read_bytes()
         middle = len(whole) // 2
         flipped = whole[:middle] + bytes([whole[middle] ^ 4]) + whole[middle + 1 :]
         for kind, content in (("flipped", flipped), ("cut", whole[:-1]), ("longer", whole + b"x")):
-            path.unlink()  # a base is a link to the node's own file
+            path.unlink()  # do not write in place: the base file is a hard link to the node's own
             path.write_bytes(content)
             into = tmp_path / f"{number}{kind}"
             assert backups.run("check", "--store", backups.store).code == 5, (path, kind)
@@ -336,5 +337,5 @@ def test_pruning_keeps_the_retention_period_restorable(backups: Backups, tmp_pat
         write(client, 10)
         assert backups.collect().code == 0
     assert "cp:key10" in backups.keys_at("newest", tmp_path / "n")
-    assert backups.run(*prune, 1e-9).code == 0  # every backup is older than that
+    assert backups.run(*prune, 1e-9).code == 0  # keep almost nothing: the newest backup must still survive
     assert backups.keys_at("newest", tmp_path / "last") == {f"cp:key{n}" for n in (0, 1, 2, 9, 10)}

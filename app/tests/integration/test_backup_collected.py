@@ -1,4 +1,7 @@
-"""`holdfast backup verify` distinguishes keys garbage-collected since the census from keys that a restore lost."""
+"""`holdfast backup verify` distinguishes garbage-collected keys from keys that a restore lost.
+
+Both kinds are in the census, the backup's list of keys, but not in the restored data.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ def both(*keys: str) -> set[str]:
 
 @pytest.fixture(scope="module")
 def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Backups, float]]:
-    """A store whose newest base file is from after the collection, and a time before the collection."""
+    """Yield backups whose newest base file postdates a tombstone collection, and a time before that collection."""
     directory = tmp_path_factory.mktemp("collected")
     cluster = Cluster(directory)
     for node in cluster.nodes.values():
@@ -80,22 +83,24 @@ def copy(history, tmp_path: Path) -> Backups:
     return Backups(history[0].cluster, shutil.copytree(history[0].store, tmp_path / "store"))
 
 
-def test_keys_that_were_rewritten_and_collected_pass(copy, tmp_path, monkeypatch) -> None:
+def test_verify_accepts_missing_keys_that_were_rewritten_and_then_garbage_collected(
+    copy, tmp_path, monkeypatch
+) -> None:
     monkeypatch.setattr("holdfast.backup.verify.MISSING_PER_PASS", 1)
     assert verify(copy, tmp_path / "r", set()).event("BACKUP_VERIFIED")["collected"] == 2
 
 
-def test_lost_keys_fail_although_others_were_collected(copy, tmp_path) -> None:
+def test_verify_rejects_lost_keys_even_if_other_keys_were_garbage_collected(copy, tmp_path) -> None:
     lost = both("plain", "recreated")
     assert rejected(verify(copy, tmp_path / "r", lost)) == lost
 
 
-def test_a_collection_after_the_restore_point_does_not_count(history, tmp_path) -> None:
+def test_a_collection_after_the_restore_point_does_not_excuse_a_missing_key(history, tmp_path) -> None:
     backups, before = history
     assert rejected(verify(backups, tmp_path / "r", both("collected"), before)) == both("collected")
 
 
-def test_the_removal_of_a_live_value_does_not_count(history, tmp_path) -> None:
+def test_the_removal_of_a_live_value_is_not_mistaken_for_garbage_collection(history, tmp_path) -> None:
     store = shutil.copytree(history[0].store, tmp_path / "store", copy_function=os.link)
     backups = Backups(history[0].cluster, store)
     backups.node.client().hdel("cp:dropped", "t", "k", "v")
@@ -109,7 +114,7 @@ def test_missing_keys_fail_verification_if_the_history_has_a_gap(copy, tmp_path)
 
 
 @pytest.mark.parametrize("damage", [Path.unlink, lambda path: path.write_bytes(path.read_bytes().lower())])
-def test_an_unreadable_piece_is_named(copy, tmp_path, damage) -> None:
+def test_verify_names_a_missing_or_corrupt_backup_file(copy, tmp_path, damage) -> None:
     piece = copy.store / "files" / sets.read(sets.paths(copy.store)[1]).pieces[0].path
     damage(piece)
     assert verify(copy, tmp_path / "r", set()).refused(str(piece), DAMAGED)

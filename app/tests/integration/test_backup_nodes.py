@@ -65,7 +65,9 @@ def test_a_store_on_another_file_system_is_refused(backups: Backups) -> None:
         shutil.rmtree(other, ignore_errors=True)
 
 
-def test_a_node_that_is_down_is_refused_and_its_files_stay_held(backups: Backups, tmp_path: Path) -> None:
+def test_backing_up_a_down_node_is_refused_and_its_timeline_continues_after_a_restart(
+    backups: Backups, tmp_path: Path
+) -> None:
     backups.collect()
     backups.node.kill()
     try:
@@ -87,7 +89,7 @@ def test_a_replica_is_backed_up_except_during_the_rewrite_after_a_resync(tmp_pat
             write(client, number)
         assert replica.collect().code == 0
         client.config_set("repl-diskless-sync-delay", 0)
-        node.client().config_set("rdb-key-save-delay", 8000)  # its rewrite takes four seconds
+        node.client().config_set("rdb-key-save-delay", 8000)  # slow the replica's AOF rewrite to four seconds
         node.client().replicaof("127.0.0.1", source.port)
         wait_for("it follows", lambda: node.client().info("replication")["master_link_status"] == "up")
         assert node.client().dbsize() >= 500

@@ -44,7 +44,10 @@ def tls(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, ssl.SSLContext]
 
 @pytest.fixture
 def send(tls: tuple[Path, ssl.SSLContext], monkeypatch: pytest.MonkeyPatch) -> Iterator:
-    """Sends one request per path over a single connection. The server closes it on a path that it does not know."""
+    """Yield a function that requests the given paths from a fake server, over a single connection.
+
+    The server closes the connection on an unknown path.
+    """
     monkeypatch.setattr(load, "CONNECTIONS", 1)
     ca, context = tls
 
@@ -95,7 +98,7 @@ def test_one_failed_request_fails_the_load(send, path: str) -> None:
 
 
 @pytest.mark.parametrize("step", [0, 1, 2])
-def test_a_counter_that_loses_or_repeats_updates_fails(tls, step: int) -> None:
+def test_the_contention_benchmark_fails_if_increments_are_lost_or_duplicated(tls, step: int) -> None:
     class InMemory(contention.HoldfastCounter):
         count = 0
 
@@ -136,7 +139,7 @@ def test_a_quick_run_reports_every_operation() -> None:
 
 
 @pytest.mark.long
-def test_quick_run_across_distant_zones() -> None:
+def test_a_quick_run_with_rtt_includes_the_round_trips_in_its_latencies() -> None:
     done = benchmark("--quick", "--rtt", "30")
     assert done.returncode == 0, done.stderr
     for system, round_trips in {"holdfast": 2, "etcd": 1}.items():
@@ -146,7 +149,7 @@ def test_quick_run_across_distant_zones() -> None:
 
 
 @pytest.mark.long
-def test_a_checkout_that_acknowledges_writes_without_auditing_them_fails(tmp_path: Path) -> None:
+def test_the_benchmark_fails_if_writes_are_acknowledged_without_an_audit_line(tmp_path: Path) -> None:
     for part in ("app/src", "roles"):
         shutil.copytree(ROOT / part, tmp_path / part)
     template = tmp_path / "roles/edge/templates/haproxy.cfg.j2"

@@ -80,7 +80,7 @@ def app(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[PipedApp]:
 
 
 def fill(app: App) -> int:
-    """Fill the log buffer with reads until one does not return 404. Returns the number that did."""
+    """Read a missing key until the log buffer is full and the 404s stop. Return the number of 404s."""
     request = f"GET /read/none HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {TOKENS['boss']}\r\n\r\n".encode()
     with socket.create_connection(("127.0.0.1", app.port), timeout=3 * TIMEOUT_SEC) as connection:
         for answered in range(20_000):  # a pipe holds 64 KiB and the service 1 MiB; a line has about 250 bytes
@@ -150,7 +150,7 @@ def test_shutdown_with_blocked_output_is_timely_and_reports_lost_lines(app: Pipe
 @pytest.mark.long
 @pytest.mark.parametrize("app", ["plain"], indirect=True)
 def test_negative_control_a_worker_with_blocking_writes_hangs(app: PipedApp) -> None:
-    """The master would kill it, unless the master is blocked too."""
+    """gunicorn's master would kill the hung worker, unless the master is blocked on its output too."""
     assert fill(app) < 1000
     with socket.create_connection(("127.0.0.1", app.port), timeout=3) as connection:
         connection.sendall(b"GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n")

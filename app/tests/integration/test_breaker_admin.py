@@ -25,7 +25,7 @@ def shown(app: App, node: str) -> dict[str, Any]:
 
 
 def sent(cluster: Cluster, node: str) -> int:
-    """Scripts the node ran so far."""
+    """The number of Lua script calls that the node has received."""
     stats = cluster.nodes[node].client().info("commandstats")
     return int(stats.get("cmdstat_evalsha", {}).get("calls", 0))
 
@@ -64,7 +64,7 @@ def is_override_event(entry: dict[str, Any]) -> bool:
     return str(entry["event"]) in ("BREAKER_FORCED", "BREAKER_RELEASED")
 
 
-def test_two_nodes_forced_open_are_no_quorum(cluster: Cluster) -> None:
+def test_forcing_two_breakers_open_loses_the_quorum(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "1")
     for node in ("db_g1", "db_g2"):
@@ -78,7 +78,7 @@ def test_two_nodes_forced_open_are_no_quorum(cluster: Cluster) -> None:
     wait_for("ready", app.ready)
 
 
-def test_forced_closed_goes_on_calling_a_failing_node(cluster: Cluster) -> None:
+def test_a_forced_closed_breaker_stays_closed_although_its_node_fails(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", CIRCUIT_BREAKER_THRESHOLD="3")
     cluster.nodes["db_g3"].signal(signal.SIGSTOP)
     for i in range(8):
@@ -132,7 +132,7 @@ def test_an_override_requires_the_admin_role_and_a_valid_body(shared: Cluster, m
     )
 
 
-def test_in_ap_a_forced_open_local_node_sends_writes_elsewhere(cluster: Cluster) -> None:
+def test_forcing_the_local_nodes_breaker_open_sends_ap_writes_to_another_node(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     assert app.write("k", "1").json["acks"] == ["db_g1"]
     force(app, "db_g1", "OPEN")
@@ -149,7 +149,8 @@ def test_the_breaker_command_sets_overrides_and_reports_errors(cluster: Cluster,
     def run(*arguments: str, token: str = "token", url: str = f"http://127.0.0.1:{app.port}") -> tuple[int, str]:
         command = [sys.executable, "-m", "holdfast", "breaker", *arguments, "--url", url]
         command += ["--token-file", str(tmp_path / token)]
-        env = {"PYTHONPATH": str(SRC), "http_proxy": f"http://127.0.0.1:{free_port()}"}  # must not be used
+        # The command must ignore this proxy.
+        env = {"PYTHONPATH": str(SRC), "http_proxy": f"http://127.0.0.1:{free_port()}"}
         done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=60)
         assert "Traceback" not in done.stderr
         assert TOKENS["boss"] not in done.stdout + done.stderr

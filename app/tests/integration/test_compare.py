@@ -41,7 +41,7 @@ def run_compare(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, s
 
 
 def tag(number: int = 0, ms: int = HOUR_MS) -> str:
-    """The tag of a CP write made ``ms`` ago."""
+    """The tag (version) of a CP write made ``ms`` milliseconds ago."""
     return f"00000001.{int(time.time() * 1000) - ms:016x}.{number:028x}"
 
 
@@ -164,7 +164,7 @@ def test_a_down_node_is_reported_and_the_others_are_compared_and_healed(cluster:
     assert "1 key is identical on the 2 nodes of lab that were read.\nNot read: db_g3: it is unreachable" in text
 
 
-def test_one_key_is_shown_node_by_node_and_usage_is_checked(cluster: Cluster) -> None:
+def test_compare_key_shows_each_nodes_version_and_requires_a_mode(cluster: Cluster) -> None:
     put(cluster, ZONES[:2], "cp:cart/17", at := tag())
     code, text = run_compare(cluster, "--key", "cart/17", "--face", "cp")
     assert code == 4
@@ -236,7 +236,7 @@ KEYS = 240
 
 @pytest.mark.parametrize("keys", [KEYS, pytest.param(10 * KEYS, marks=pytest.mark.long)])
 def test_healing_is_safe_with_concurrent_clients_collection_and_another_healer(cluster: Cluster, keys: int) -> None:
-    """Each key is missing on one node. Clients go through them, overwrite one, delete the next and leave the third."""
+    """Each key is missing on one node. During the heal, clients overwrite some keys, delete some and skip the rest."""
     apps = served(cluster)
     for place, node in enumerate(ZONES):
         with cluster.nodes[node].client().pipeline(transaction=False) as pipe:

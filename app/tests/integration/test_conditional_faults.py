@@ -1,4 +1,4 @@
-"""Conditional writes on real nodes under kills, pauses, cuts and one-way delays: a history, a counter and a lock."""
+"""Conditional writes stay correct on real nodes under kills, pauses, partitions and one-way delays."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ONE_WAY, BOTH_WAYS = (0.0, 0.0, 0.005, 0.04), (0.0, 0.0, 0.0, 0.005)
 
 
 class Clients:
-    """One of each kind on every instance."""
+    """Runs mixed-operation, counter and lock clients against every app instance."""
 
     def __init__(self, rig: Rig) -> None:
         self.rig, self.mix, self.counter, self.lock = rig, Mix(), SharedCounter(), Lock()

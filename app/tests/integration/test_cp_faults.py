@@ -23,7 +23,7 @@ def test_cp_survives_one_killed_node_and_refuses_with_two(cluster: Cluster) -> N
     assert app.ready()
     cluster.nodes["db_g2"].kill()
     refused = app.write("k", "must not appear")
-    # The very first write may meet the dying connection after its store was sent.
+    # The first write may be sent before the app notices that the node is dead, which leaves its outcome unknown.
     assert (refused.status, refused.code) in {(503, "no_quorum"), (504, "outcome_unknown")}
     wait_for("not ready", lambda: not app.ready())
     reply = app.write("k", "must not appear either")
@@ -90,7 +90,7 @@ def test_a_node_that_came_back_empty_does_not_vote(cluster: Cluster) -> None:
     assert app.read("k").json["value"] == "kept 2"
 
 
-def test_flushall_on_an_open_connection_is_noticed_in_the_same_step(cluster: Cluster) -> None:
+def test_a_flushed_node_stops_voting_immediately_even_on_an_open_connection(cluster: Cluster) -> None:
     """With two nodes up, an emptied one must make the read fail, not answer 'not found'."""
     app = cluster.run("serve", "cp")
     app.write("k", "kept")
@@ -112,7 +112,7 @@ def test_a_replica_does_not_vote(cluster: Cluster) -> None:
     wait_for("votes again", lambda: app.read("k").status == 200)
 
 
-def test_a_higher_region_epoch_fences(cluster: Cluster) -> None:
+def test_requests_are_refused_while_the_nodes_are_fenced_at_a_higher_region_epoch(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "1")
     for node in cluster.nodes.values():
@@ -127,7 +127,7 @@ def test_a_higher_region_epoch_fences(cluster: Cluster) -> None:
     assert app.read("k").json["version"].startswith("00000002.")
 
 
-def test_a_raised_membership_epoch_costs_no_failed_request(cluster: Cluster) -> None:
+def test_raising_the_membership_epoch_fails_no_request(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     for epoch in (2, 3):
         for node in cluster.nodes.values():
@@ -136,7 +136,7 @@ def test_a_raised_membership_epoch_costs_no_failed_request(cluster: Cluster) -> 
             assert app.read("k").json["value"] == str(epoch)
 
 
-def test_a_write_waits_for_a_raise_though_a_dead_node_is_remembered_at_the_old_epoch(cluster: Cluster) -> None:
+def test_a_write_waits_for_an_epoch_change_even_if_a_dead_node_was_last_seen_at_the_old_epoch(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC="8")
     assert app.write("k", "1").status == 200
     cluster.nodes["db_g1"].kill()
@@ -187,8 +187,8 @@ def test_concurrent_writers_end_in_one_value_and_every_acknowledged_write_is_cou
         assert app.metric('app_requests_total{mode="cp",operation="write",status="success"}') == 100
 
 
-def test_reads_never_go_back_while_a_node_lags(cluster: Cluster) -> None:
-    """One writer, two readers on two instances, a node stopped and continued all the time."""
+def test_reads_are_monotonic_while_nodes_lag(cluster: Cluster) -> None:
+    """One writer and two readers use two app instances, while each node in turn is paused and resumed."""
     apps = [cluster.run("serve", "cp"), cluster.run("serve", "cp", "db_g2")]
     apps[0].write("seq", "0")
     over = Event()

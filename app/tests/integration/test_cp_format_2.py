@@ -1,4 +1,7 @@
-"""Conditions, expiry and listing on real nodes, below HTTP; and what each existing mechanism does with their data."""
+"""Data format 2 in CP mode, on real nodes and without HTTP: conditional writes, expiry and listing.
+
+Also covers how tombstone collection and repair handle such data.
+"""
 
 from __future__ import annotations
 
@@ -90,7 +93,7 @@ def test_a_write_is_applied_only_while_its_condition_holds(cp):
     assert first < second < plain < deleted < cp.write("c", b"again", condition=ABSENT).version
 
 
-def test_a_read_closes_a_dead_proposers_promise_and_keeps_version_and_expiry(cp, shared):
+def test_a_read_resolves_an_abandoned_paxos_promise_and_keeps_the_version_and_expiry(cp, shared):
     written, promise = cp.write("open", b"kept", ttl_ms=3_600_000), future_tag()
     for node in shared.nodes.values():
         node.client().hset("cp:open", "p", promise)
@@ -127,7 +130,7 @@ def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
     cp.write(prefix + "deleted", b"x")
     cp.delete(prefix + "deleted")
     expired = cp.write(prefix + "expired", b"x", ttl_ms=1)
-    for node, name in zip(shared.nodes.values(), names[1:4], strict=True):  # each node has missed another key
+    for node, name in zip(shared.nodes.values(), names[1:4], strict=True):  # make each node miss a different key
         wait_for("it has arrived", lambda node=node, name=name: node.client().delete(f"cp:{name}"))
         node.client().zrem("holdfast:index:cp", name)
         node.client().hset(f"cp:{prefix}b", "p", future_tag())
@@ -141,8 +144,8 @@ def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
     assert {item.value for page in listed(cp, prefix) for item in page.items} == {None}
 
 
-def test_a_listing_closes_an_open_promise_before_it_omits_the_key(cp, shared):
-    """Whether the key had no register when it was promised, or its tombstone was collected since."""
+def test_a_listing_resolves_an_open_paxos_promise_before_omitting_the_key(cp, shared):
+    """Covers a key that did not exist at the time of the promise, and one whose tombstone was collected afterwards."""
     deleted, promise = cp.delete("promised/collected").version, future_tag()
     wait_for("all nodes have the tombstone", lambda: all(everywhere(shared, "cp:promised/collected", "t")))
     both = ("promised/collected", "promised/new")
@@ -155,7 +158,7 @@ def test_a_listing_closes_an_open_promise_before_it_omits_the_key(cp, shared):
         assert sum((held or b"").decode() > promise for held in everywhere(shared, f"cp:{key}", "t")) >= 2
 
 
-def test_a_page_of_large_values_ends_at_its_size(cp):
+def test_a_listing_with_values_splits_pages_at_the_byte_limit(cp):
     for number in range(5):
         cp.write(f"large/{number}", bytes(PAGE_BYTES // 2))
     assert [len(page.items) for page in listed(cp, "large/", values=True)] == [2, 2, 1]
@@ -195,7 +198,7 @@ def test_keys_expire_and_conditional_deletes_work_on_full_nodes(cp, shared):
 
 
 def test_format_1_data_survives_the_format_switch_collection_and_repair(cluster):
-    """One cluster, as the steps build on each other."""
+    """These steps share one test, because each needs the cluster state that the previous one leaves."""
     one, two, three = (node.client() for node in cluster.nodes.values())
     old_acl = ("-zadd", "-zrem", "-zrange")
     for client in (one, two, three):

@@ -33,7 +33,7 @@ def reach(node: Node) -> drill_keys.Node:
 
 
 @pytest.mark.parametrize("over_tls", [False, True], ids=["plain", "tls"])
-def test_loaded_keys_are_read_and_written_as_any_other(tmp_path: Path, over_tls: bool) -> None:
+def test_bulk_loaded_keys_can_be_read_and_overwritten_like_other_keys(tmp_path: Path, over_tls: bool) -> None:
     tls = None
     if over_tls:
         ca = authority(tmp_path, "ca")
@@ -47,7 +47,7 @@ def test_loaded_keys_are_read_and_written_as_any_other(tmp_path: Path, over_tls:
         assert {sum(1 for _ in node.client().scan_iter("cp:*", 1000)) for node in cluster.nodes.values()} == {COUNT}
         app = cluster.run("serve", "cp")
         wait_for("ready", app.ready)
-        for gone in cluster.nodes.values():  # every majority in turn
+        for gone in cluster.nodes.values():  # stop each node in turn, to read from every possible majority
             gone.kill()
             for number in (0, 1999, 2000, COUNT - 1):
                 wait_for(f"without {gone.name}", lambda n=number: app.read(drill_keys.key(n)).status == 200)
@@ -59,7 +59,7 @@ def test_loaded_keys_are_read_and_written_as_any_other(tmp_path: Path, over_tls:
         cluster.stop()
 
 
-def test_a_node_that_does_not_vote_is_not_filled(cluster: Cluster) -> None:
+def test_the_load_refuses_a_node_that_does_not_vote(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].client().hset("holdfast:guard", "state", "fenced")
     with pytest.raises(Problem, match="db_g2 is not in the quorum: it is fenced"):
         drill_keys.fill([reach(node) for node in cluster.nodes.values()], 10)
@@ -77,7 +77,7 @@ def test_a_node_that_rejects_the_keys_fails_the_load(
     assert f"errors: {count}, replies: {count}" in problem.value.detail
 
 
-def test_a_redis_cli_that_hangs_is_ended(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_load_times_out_if_redis_cli_hangs(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(drill_keys, "FILL_SECONDS", 2)
     node = cluster.nodes["db_g1"]
     feed = drill_keys.Node._feed
@@ -98,7 +98,7 @@ def test_a_redis_cli_that_hangs_is_ended(cluster: Cluster, monkeypatch: pytest.M
 def test_a_guard_change_during_the_load_fails_it(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, changed: dict[str, str]
 ) -> None:
-    """The stores then get a guard refusal, which redis-cli does not count as an error."""
+    """The store script then refuses each key with an ordinary reply, which redis-cli does not count as an error."""
     node, feed = cluster.nodes["db_g1"], drill_keys.Node._feed
 
     def after_a_change(self: drill_keys.Node, chunks: Iterator[bytes], out: IO[bytes]) -> int:

@@ -1,4 +1,4 @@
-"""Expired keys free their memory after the expiry grace, on real nodes whose tombstone grace is the default day."""
+"""Expired keys are collected after EXPIRY_GRACE_SEC, without waiting for the one-day grace period of tombstones."""
 
 from __future__ import annotations
 
@@ -39,21 +39,24 @@ def is_sealed(held: bytes | None) -> bool:
 
 
 def expire(apps: list[App], key: str) -> None:
-    """An expiring value replaces a lasting one."""
+    """Write the key without a TTL, then overwrite it with a value that expires after 1 ms."""
     for app in apps:
         for query in ("", "?ttl=0.001"):
             wait_for("written", lambda a=app, q=query: a.kv("PUT", key, b"x", q).status == 200)
 
 
 def full_passes(cluster: Cluster) -> None:
-    """Wait until both collectors have passed over all keys twice, by giving them tombstones from long ago."""
+    """Wait for two full passes of the CP and AP collectors.
+
+    Each pass is detected by planting an old tombstone and waiting for it to disappear.
+    """
     for _pass in range(2):
         plant(cluster, NAMES[:1], "ancient", 1000, "d", b"")
         cluster.nodes[NAMES[0]].client().hset("cp:ancient", mapping={"t": tag(1), "k": "d", "v": ""})
         wait_for("a pass", lambda: not stored(cluster) & {"cp:ancient", "ap:ancient"}, pause=0.1)
 
 
-def test_expiry_needs_no_room_and_a_full_store_stays_readable(cluster: Cluster) -> None:
+def test_expiring_a_key_needs_no_extra_memory_and_full_nodes_stay_readable(cluster: Cluster) -> None:
     clients = [node.client() for node in cluster.nodes.values()]
 
     def size(key: str) -> int:
@@ -72,7 +75,7 @@ def test_expiry_needs_no_room_and_a_full_store_stays_readable(cluster: Cluster) 
             with pytest.raises(NotFound):
                 cp.read(key)
             assert size(key) <= alive
-        for client in clients:  # dead proposers
+        for client in clients:  # leave open Paxos promises, as a crashed writer would
             client.config_set("maxmemory", 0)
             client.hset("cp:live", "p", future_tag())
             client.hset("cp:plain", "p", future_tag())
@@ -125,7 +128,7 @@ def test_digests_omit_expired_values_only_while_they_can_be_collected_early(clus
 
 
 @pytest.mark.long
-def test_expired_keys_wait_for_a_replica_and_for_the_old_region(regions: Regions) -> None:
+def test_early_collection_waits_for_a_disconnected_replica_and_for_the_old_region(regions: Regions) -> None:
     west, east = regions.west, regions.east
     running, apps = replicators(west), [west.run("serve", mode, **SETTINGS) for mode in MODES]
     regions.cables["db_g3"].cut = True
@@ -159,7 +162,10 @@ def test_expired_keys_wait_for_a_replica_and_for_the_old_region(regions: Regions
 def test_a_replica_that_missed_only_early_ap_collections_needs_no_repair(
     regions: Regions, safe: tuple[int, int | None], merged: bool
 ) -> None:
-    """The last replica misses the second of two batches. None: a replicator that records no safe mark ran it."""
+    """The last replica misses the second of two collection batches.
+
+    ``safe`` holds each batch's safe mark (see ap/collect.py), or None if the batch's replicator recorded none.
+    """
     for mark, safe_mark, names in zip((10, 20), safe, (NAMES, NAMES[:2]), strict=True):
         for name in names:
             client = regions.west.nodes[name].client()

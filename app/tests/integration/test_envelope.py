@@ -1,4 +1,4 @@
-"""The envelope benchmark at a small size, and the Redis setting that its memory figures depend on."""
+"""Runs the capacity benchmark (envelope.py) with few keys, and tests the Redis setting behind its memory figures."""
 
 from __future__ import annotations
 
@@ -21,7 +21,9 @@ def envelope(*arguments: object) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, timeout=180)
 
 
-def test_every_step_is_measured_and_a_key_takes_at_most_one_and_a_half_plain_sets(tmp_path: Path) -> None:
+def test_every_step_is_measured_and_a_key_uses_at_most_50_percent_more_memory_than_in_plain_redis(
+    tmp_path: Path,
+) -> None:
     done = envelope("--keys", 8000, "--json", "--directory", tmp_path)
     assert done.returncode == 0, done.stderr
     rows = {row["step"]: row for row in map(json.loads, done.stdout.splitlines())}
@@ -53,7 +55,7 @@ def test_the_check_finds_missing_and_changed_keys(cluster: Cluster, monkeypatch:
         data.check(node, data.numbers)
 
 
-def test_data_written_with_the_default_encoding_is_converted_on_load_and_still_loads_with_it(cluster: Cluster) -> None:
+def test_stored_data_loads_after_the_listpack_limit_is_raised_and_after_it_is_lowered_again(cluster: Cluster) -> None:
     node, value = cluster.nodes["db_g1"], b"v" * 100
     client = node.client()
     client.config_set("hash-max-listpack-value", 64)

@@ -28,7 +28,10 @@ def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
 
 @pytest.fixture(scope="module")
 def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Three drills (passed with losses, failed, not measured), a broken one, and the index. Texts are very long."""
+    """An evidence directory with an index and four drills: passed with losses, failed, not measured and unreadable.
+
+    The records contain very long strings, to provoke overflow.
+    """
     root = tmp_path_factory.mktemp("evidence")
     facts = {"fencing": {"edge": LONG}, LONG: 1, "<b>html</b>": "<img src=http://192.0.2.1/x>"}
     aims = {"rto_seconds": 30, "rpo_seconds": 1}
@@ -104,7 +107,7 @@ def test_failed_reports_and_the_index_fit_the_screen(browser: Browser, root: Pat
 def test_the_period_report_fits_screens_and_paper(browser: Browser, tmp_path: Path) -> None:
     year(tmp_path)
     assert main(["evidence", "period", str(tmp_path), "--from", "2025-01-01", "--out", str(tmp_path)]) == 3
-    for width in (PHONE, 688, DESKTOP):  # 688: A4 within its margins
+    for width in (PHONE, 688, DESKTOP):  # 688 px is the printable width of A4
         browser.open(next(tmp_path.glob("*.html")), width)
         fits(browser, width)
     assert len(browser.names("image")) == 2

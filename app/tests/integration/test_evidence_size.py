@@ -14,7 +14,7 @@ from probe_lines import LAYOUT, MONO, WALL
 from holdfast.probe.records import encode, stamp
 
 RATE = 50.0
-FAULT, BACK = 200.0, 220.0  # seconds after the probe's start
+FAULT, BACK = 200.0, 220.0  # start and end of the outage, in seconds after the probe starts
 
 
 @pytest.fixture
@@ -23,7 +23,7 @@ def directory(tmp_path: Path, count: int) -> Path:
     directory = tmp_path
     writers = ["a-cp", "a-ap"]
     targets = [{"zone": "a", "mode": w[2:], "url": "https://kv.example:5001", "writer": w} for w in writers]
-    seconds = count / RATE / 6  # per mode: a write, a read and a verification record
+    seconds = count / RATE / 6  # 6 lines per tick: a write, a read and a verification in each of two modes
     run = {"type": "run", "run": "abc", "prefix": "__drill:", "registers": 76, "start": at(0), "m0": MONO}
     run |= {"targets": targets, "rate": RATE, "read_rate": RATE, "timeout": 3.0, "format": 1}
     with (directory / "probe.jsonl").open("w") as out:

@@ -1,4 +1,4 @@
-"""`holdfast find-key` leads from a pseudonym in the audit log to the key, and `holdfast pseudonym` back."""
+"""`holdfast find-key` maps a pseudonym in the audit log to its key, and `holdfast pseudonym` does the reverse."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The data tools carry format 2: binary values, deadlines, and CP writes that a ballot stored under a newer tag."""
+"""Heal, replay and backup preserve format 2 data.
+
+That includes binary values, expiry times, and CP values that a later Paxos round stored again under a newer tag.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +44,7 @@ def assert_holds(app: App, key: str, value: bytes, expires_ms: int) -> None:
 
 
 @pytest.mark.long
-def test_heal_spreads_values_with_their_deadlines(cluster: Cluster) -> None:
+def test_heal_copies_values_with_their_expiry_times(cluster: Cluster) -> None:
     later, written = int(time.time() * 1000) + HOUR_MS, tag(ms=2 * HOUR_MS)
     kinds = {"cp": f"v e={later} l={written}", "ap": f"v e={later}"}
     for mode, at in (("cp", tag()), ("ap", version("db_gone"))):
@@ -60,7 +63,7 @@ def test_heal_spreads_values_with_their_deadlines(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-def test_unreplicated_writes_are_replayed_with_their_deadlines(regions: Regions, tmp_path: Path) -> None:
+def test_unreplicated_writes_are_replayed_with_their_expiry_times(regions: Regions, tmp_path: Path) -> None:
     later, west = int(time.time() * 1000) + HOUR_MS, regions.west
     older, kept = {"cp": tag(1), "ap": version("db_g1", 1)}, tag(2)
     for mode in MODES:
@@ -91,7 +94,7 @@ def test_unreplicated_writes_are_replayed_with_their_deadlines(regions: Regions,
 
 
 class WithoutV1(Client):
-    """Gets the 404 that an older release gives."""
+    """A client whose /v1/ requests all get a 404, as they would from an older release."""
 
     async def request(self, method, target, *rest):
         return await super().request(method, target.replace("/v1/", "/v0/"), *rest)

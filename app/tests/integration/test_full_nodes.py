@@ -33,7 +33,7 @@ def held(cluster: Cluster, mode: str) -> int:
 
 
 @pytest.mark.parametrize(("mode", "code"), [("cp", "no_quorum"), ("ap", "unavailable")])
-def test_clients_delete_their_way_out_of_a_full_store(cluster: Cluster, mode: str, code: str) -> None:
+def test_a_full_store_refuses_writes_until_clients_delete_keys(cluster: Cluster, mode: str, code: str) -> None:
     app = cluster.run("serve", mode, **PATIENT)
     for zone in ZONES:
         cluster.run("replicate", "ap", zone, TOMBSTONE_GRACE_SEC="0.5")
@@ -66,11 +66,11 @@ def test_a_key_that_two_full_nodes_missed_can_be_read_and_deleted(cluster: Clust
     limit(cluster, ZONES[1:], -400_000)
     assert app.delete("deleted").status == 200
     assert app.read("deleted").status == 404
-    cluster.nodes["db_g3"].kill()  # so that the read cannot do without the first node's value
+    cluster.nodes["db_g3"].kill()  # force db_g1, the only node with the value, into the read quorum
     assert app.read("read").json["value"] == "v"
 
 
-def test_read_repair_beyond_the_reserve_fails_only_if_it_needs_memory(cluster: Cluster) -> None:
+def test_read_repair_on_an_overfull_node_fails_only_if_it_needs_more_memory(cluster: Cluster) -> None:
     first, second, third = clients = [node.client() for node in cluster.nodes.values()]
     new = {"t": tag(2), "k": "v", "v": "new"}
     for key in ("acknowledged", "same size", "larger", "missed"):
@@ -81,7 +81,7 @@ def test_read_repair_beyond_the_reserve_fails_only_if_it_needs_memory(cluster: C
     for client in clients:
         client.config_set("maxmemory", 1)
     with service(cluster) as cp:
-        third.client_pause(300)  # its reply comes last, so it is sent the value that it already has
+        third.client_pause(300)  # this node replies last, so read repair sends it a value that it already has
         assert cp.read("acknowledged").value == b"new"
         cluster.nodes[ZONES[2]].kill()
         assert cp.read("same size").value == second.hget("cp:same size", "v") == b"new"
@@ -116,8 +116,8 @@ def test_ap_deletes_reach_a_full_node_even_when_queued_behind_values_that_do_not
         assert app.write(key, VALUE * 2).status == 200
     wait_for("replicated", lambda: len(full.keys("ap:*")) == len(old))
     replicator.stop()
-    limit(cluster, ["db_g2"], -3_000_000)  # beyond its reserve
-    for number in range(20):  # more than one batch
+    limit(cluster, ["db_g2"], -3_000_000)  # put the node so far over maxmemory that its reserve is used up too
+    for number in range(20):  # more data than fits into one replication batch
         assert app.write("new", f"{number:5}" * 50_000).status == 200
     for key in old:
         assert app.delete(key).status == 200

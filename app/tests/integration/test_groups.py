@@ -1,4 +1,4 @@
-"""Grouped requests on a real node: each gets the same result as it would alone."""
+"""Requests that are batched into one Redis call (a group) each get the same result as they would alone."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ class GroupSender:
         self.given = settings.load_nodes(cluster.env("cp"))
 
     def ask(self, script: scripts.Script, requests: list[tuple[Guard, str, tuple[str, ...]]]) -> list[Outcome]:
-        """The deadline of the key ``late`` has passed."""
+        """Send the (guard, key, arguments) requests together, and return their outcomes.
+
+        A request for the key "late" is given a deadline that has already passed.
+        """
         box: queue.SimpleQueue[tuple[int, Outcome]] = queue.SimpleQueue()
         link = NodeLink("db_g1", self.given.nodes["db_g1"], self.given.redis, 10.0)
         grouper = group.Grouper(lambda _node, command: link.submit(command))
@@ -69,14 +72,14 @@ def old(expected: Guard) -> Guard:
 
 
 @pytest.mark.parametrize("most", [1, 4, group.MAX_MEMBERS])
-def test_each_member_gets_its_own_reply_or_refusal(
+def test_each_request_in_a_group_gets_its_own_reply_or_refusal(
     asker: GroupSender, most: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(group, "MAX_MEMBERS", most)
     stores = [(asker.ours, f"{most}-{n}", (ABOVE, "v", f"value {n}", "")) for n in range(20)]
     stores[7] = (old(asker.ours), f"{most}-7", (ABOVE, "v", "stale", ""))
     stores[9] = (asker.ours, f"{most}-9", (FLOOR, "v", "collected", ""))
-    asker.ask(scripts.CP_STORE, stores[:1])  # from now on the node knows the script
+    asker.ask(scripts.CP_STORE, stores[:1])  # load the script before counting calls
     before = asker.calls()
     outcomes = asker.ask(scripts.CP_STORE, stores)
     assert asker.calls() - before == -(-19 // most) + 1
@@ -102,7 +105,7 @@ def test_negative_control_mixing_guards_in_a_group_admits_a_stale_store(
     assert asker.node.hget("cp:old", "v") == b"stale"
 
 
-def test_a_call_that_a_full_node_refuses_is_refused_for_each(asker: GroupSender) -> None:
+def test_a_full_node_fails_every_request_in_the_group(asker: GroupSender) -> None:
     asker.node.config_set("maxmemory", 1)
     try:
         outcomes = asker.ask(scripts.CP_STORE, [(asker.ours, f"full-{n}", (ABOVE, "v", "", "")) for n in range(3)])
@@ -111,7 +114,7 @@ def test_a_call_that_a_full_node_refuses_is_refused_for_each(asker: GroupSender)
     assert outcomes == [Failed("oom", True)] * 3
 
 
-def test_large_values_do_not_hold_the_node_up(asker: GroupSender) -> None:
+def test_a_group_with_large_values_is_split_into_several_calls(asker: GroupSender) -> None:
     """The node limits the size of its reply, and the remaining keys are requested singly."""
     value = "v" * 200_000
     for number in range(6):
@@ -129,13 +132,15 @@ def test_large_values_do_not_hold_the_node_up(asker: GroupSender) -> None:
 
 
 @pytest.mark.parametrize(("key", "value", "reason"), [("late", "", "timeout"), ("unpackable", None, "protocol")])
-def test_a_member_that_cannot_be_sent_fails_alone(asker: GroupSender, key: str, value: str, reason: str) -> None:
+def test_an_unsendable_request_does_not_fail_the_rest_of_its_group(
+    asker: GroupSender, key: str, value: str, reason: str
+) -> None:
     stores = [(asker.ours, key, (ABOVE, "v", value, "")), (asker.ours, f"with-{key}", (ABOVE, "v", "", ""))]
     assert asker.ask(scripts.CP_STORE, stores) == [Failed(reason, True), Answer([b"OK", ABOVE.encode(), b"", b""])]
     assert not asker.node.exists(f"cp:{key}")
 
 
-def test_each_ballot_is_promised_or_refused_by_itself_even_on_a_full_node(asker: GroupSender) -> None:
+def test_each_prepare_in_a_group_gets_its_own_result_even_on_a_full_node(asker: GroupSender) -> None:
     for key in ("promised", "too-low"):
         asker.node.hset(f"cp:{key}", mapping={"t": ABOVE, "k": "v", "v": key})
     ballots = {"no-room": BALLOT, "promised": BALLOT, "too-low": FLOOR}

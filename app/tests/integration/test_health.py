@@ -72,7 +72,7 @@ def test_each_node_fault_is_reported_with_its_cause_and_fix(regions: Regions) ->
 
 
 def test_an_unconfirmed_region_gets_the_open_region_command(regions: Regions) -> None:
-    """This is the state after a power cut in both regions."""
+    """A region is unconfirmed after a power cut in both regions, when it restarts while the other is still down."""
     for region in (regions.west, regions.east):
         region.kill_nodes()
     for node in regions.west.nodes.values():
@@ -102,7 +102,7 @@ def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_p
 def test_an_unreachable_host_is_distinguished_from_a_hung_node(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The kernel ignores new connections to a server whose accept queue is full."""
+    """Simulates an unreachable host by filling a server's accept queue, so that the kernel ignores new connections."""
     access = load_redis(cluster.env("cp"))
     with socket.create_server(("127.0.0.1", 0), backlog=0) as server, contextlib.ExitStack() as waiting:
         address = Address(*server.getsockname())

@@ -22,7 +22,7 @@ def mode(app: App) -> str:
     return str(app.request("GET", "/health", token=None).json["mode"])
 
 
-def test_write_read_delete(app: App) -> None:
+def test_a_key_can_be_written_read_and_deleted(app: App) -> None:
     written = app.write("greeting", "hello")
     assert written.status == 200
     assert set(written.json) == {"status", "mode", "key", "version", "acks"}
@@ -55,7 +55,7 @@ def test_an_encoded_slash_is_part_of_the_key(app: App) -> None:
     assert app.read("dir").json["value"] == "name"
 
 
-#: A repeated header sends a request through Flask; without it, a plain one takes the fast path.
+#: Extra headers that select the code path: a repeated header sends a request through Flask instead of the fast path.
 PATHS = {"fast path": {}, "flask": {"X-Twice": "1", "x-twice": "2"}}
 UNSUPPORTED: list[tuple[str, str, bytes | None, dict[str, str]]] = [
     *((method, "", None, {name: value}) for method in ("POST", "DELETE") for name, value in (
@@ -76,7 +76,7 @@ UNSUPPORTED: list[tuple[str, str, bytes | None, dict[str, str]]] = [
 
 
 @pytest.mark.parametrize("path", PATHS)
-def test_a_write_that_asks_for_what_is_not_supported_changes_nothing(app: App, path: str) -> None:
+def test_a_write_with_an_unsupported_option_is_rejected_and_changes_nothing(app: App, path: str) -> None:
     version = app.write("lock", "first").json["version"]
     for method, rest, body, headers in UNSUPPORTED:
         reply = app.request(method, f"/write/lock{rest}", body, headers=headers | PATHS[path])
@@ -198,7 +198,7 @@ def test_health_and_metrics_report_the_release(shared: Cluster) -> None:
     assert f'holdfast_build_info{{version="{version}"}} 1.0' in app.request("GET", "/metrics", token=None).body.decode()
 
 
-def test_unlimited_means_no_limit_for_anybody(shared: Cluster) -> None:
+def test_an_unlimited_default_applies_to_all_clients_except_tokens_with_their_own_limit(shared: Cluster) -> None:
     app = shared.run("serve", "cp", RATE_LIMITS="unlimited")
     for _ in range(120):
         assert app.read("nothing", token="reader").status == 404
@@ -266,6 +266,6 @@ def test_a_forged_session_is_not_honoured(app: App) -> None:
     assert app.read("s", headers={"X-Session-Token": token}).json["read_your_writes"] is True
 
 
-def test_unlikely_key_text_round_trip(app: App) -> None:
+def test_a_key_with_sql_and_a_unicode_line_separator_round_trips(app: App) -> None:
     key = "'; DROP TABLE --\u2028"
     assert app.request("POST", f"/write/{quote(key)}/v").json["key"] == key

@@ -1,4 +1,4 @@
-"""What a zone without requests costs its nodes."""
+"""An idle zone causes little traffic on the Redis nodes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(reg
     regions.west.run("replicate", "ap", "db_g1")
     wait_for("caught up", lambda: app.metric('data_staleness_known{node="db_g2"}'))
     own, peer = regions.west.nodes["db_g1"].client(), regions.east.nodes["db_g1"].client()
-    # The waiting is done on another node, where it is not counted.
+    # Poll for heartbeats on a third node, so that the test's own requests are not counted.
     other = regions.west.nodes["db_g3"].client()
 
     def counted() -> tuple[float, int, int]:
@@ -32,6 +32,7 @@ def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(reg
     before = counted()
     heartbeats(3)
     seconds, packets, peer_bytes = (now - then for now, then in zip(counted(), before, strict=True))
-    # Per second: a poll from each process, the replicator's region poll, two beats per origin, the replica's ACK.
+    # Expected each second: a node poll from each process, the replicator's region poll, two replication heartbeats per
+    # source zone, and the replica's ACK.
     assert packets / seconds < 15
     assert peer_bytes / seconds < 4000

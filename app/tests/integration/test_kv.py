@@ -23,7 +23,7 @@ PATHS = {"fast path": {}, "flask": {"X-Twice": "1", "x-twice": "2"}}
 
 @dataclass
 class Service:
-    """``app`` runs data format 2. ``old`` uses the same nodes, but is still on format 1."""
+    """Two app instances on the same nodes: ``app`` runs data format 2, and ``old`` is still on format 1."""
 
     mode: str
     app: App
@@ -94,7 +94,9 @@ def test_binary_values_support_etags_conditional_reads_and_deletes(
     assert (gone.status, gone.code, gone.json["reason"]) == (404, "not_found", "no_key")
 
 
-def test_the_rest_of_the_path_is_the_key(service: Service, path_headers: dict[str, str]) -> None:
+def test_the_whole_path_after_v1_kv_is_the_key_including_slashes(
+    service: Service, path_headers: dict[str, str]
+) -> None:
     for path, key in (("a/b%2Fc", "a/b/c"), ("/a//", "/a//"), ("a/../b", "a/../b"), ("%2541+%C3%A9", "%41+é")):
         assert service.app.request("PUT", f"/v1/kv/{path}", path.encode(), headers=path_headers).json["key"] == key
         assert service.app.read(key).json["value"] == path

@@ -35,7 +35,7 @@ def holders(cluster: Cluster) -> list[str]:
 
 
 def counted(cluster: Cluster) -> list[int]:
-    """What the nodes hold of each counter."""
+    """The totals of all rate limit counters stored on the nodes, sorted."""
     found = []
     for node in cluster.nodes.values():
         client = node.client()
@@ -44,7 +44,10 @@ def counted(cluster: Cluster) -> list[int]:
 
 
 def refused_after(most: int, ask: Callable[[], int]) -> bool:
-    """Whether a 429 comes after at most ``most`` other responses, allowing time for a sync before each request."""
+    """Whether ``ask`` gets a 429 after at most ``most`` other responses.
+
+    Pauses before each request, so that the instance can sync its counters with the nodes.
+    """
     for _ in range(most + 1):
         time.sleep(5 * SYNC_SEC)
         if ask() == 429:
@@ -67,7 +70,7 @@ def test_two_processes_share_one_limit_within_the_documented_overshoot(cluster: 
 
 
 @pytest.mark.long
-def test_control_without_nodes_each_process_grants_the_limit(cluster: Cluster) -> None:
+def test_control_without_nodes_each_process_allows_the_full_limit(cluster: Cluster) -> None:
     """Tests the fallback to per-process limits, and is the negative control for the test above."""
     apps = [cluster.run("serve", "cp", zone, RATE_LIMITS=f"{LIMIT} per day") for zone in ("db_g1", "db_g2")]
     for node in cluster.nodes.values():
@@ -92,7 +95,7 @@ def test_counts_survive_an_instance_restart_and_the_loss_of_a_node(cluster: Clus
     wait_for("counted", lambda: counted(cluster) == [20])
     first.stop()
     again = cluster.run("serve", "cp", RATE_LIMITS="20 per day")
-    for app in (again, other):  # each learns the total only after its own first request
+    for app in (again, other):  # an instance learns the shared count only after it has served this token once
         assert refused_after(9, lambda app=app: app.read("k", token="writer").status), "the earlier 20 still count"
     lost = holders(cluster)[0]
     cluster.nodes[lost].kill()
@@ -105,7 +108,7 @@ def holders_alive(cluster: Cluster, lost: str) -> bool:
     return any(list(n.client().scan_iter("holdfast:limit:*")) for name, n in cluster.nodes.items() if name != lost)
 
 
-def test_paused_nodes_do_not_hold_a_request_up(cluster: Cluster) -> None:
+def test_the_rate_limiter_does_not_wait_for_paused_nodes(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", RATE_LIMITS="1000 per day", NETWORK_TIMEOUT_SEC="5")
     for node in cluster.nodes.values():
         node.signal(signal.SIGSTOP)
@@ -134,7 +137,7 @@ def test_counters_are_not_stored_on_an_empty_node(cluster: Cluster) -> None:
 
 
 def test_a_forged_x_forwarded_for_does_not_evade_the_limit(shared: Cluster) -> None:
-    behind = shared.run("serve", "cp", RATE_LIMITS="5 per day")  # the test is the trusted edge in front
+    behind = shared.run("serve", "cp", RATE_LIMITS="5 per day")  # the test plays the trusted edge
     direct = shared.run("serve", "ap", RATE_LIMITS="5 per day", TRUSTED_PROXY_COUNT="0")
 
     def statuses(app: App, form: str, count: int = 8) -> list[int]:
@@ -167,7 +170,7 @@ def test_ipv6_clients_are_limited_by_their_network(shared: Cluster) -> None:
     assert statuses("2001:db8:1:{}::", "/read/k") == [401, 401, 429, *[401] * 5], "other networks are other clients"
 
 
-#: The server with room for few counters only.
+#: Runs the server with room for only 20 rate limit counters, to force evictions.
 _SMALL = """
 import os
 from holdfast import settings

@@ -1,7 +1,7 @@
-"""Linearizability per key on real nodes, under lag that differs by path and changes, kills, pauses and cuts.
+"""Each CP key is linearizable on real nodes, under changing network delays, kills, pauses and partitions.
 
-Kills alone prove nothing: a node that is dead cannot answer with an old value. What breaks a wrong read is a node that
-is alive and behind. The same harness must therefore catch a build that reads from one node and one without write-back.
+Kills alone prove nothing, because a dead node cannot return an old value. Only a live node that lags exposes a faulty
+read. As negative controls, the harness must catch a build that reads from one node, and a build that skips write-back.
 """
 
 from __future__ import annotations
@@ -22,10 +22,12 @@ from lag_proxy import Path as Route
 from lag_proxy import Proxies
 
 INSTANCES, WRITERS, READERS = 3, 3, 6
-#: Seconds, each way; most paths are fast, so that a majority is.
+#: One-way delays to choose from, in seconds. Most are zero or small, so that a majority of nodes usually replies
+#: quickly.
 DELAYS = (0.0, 0.0, 0.0, 0.005, 0.03, 0.08)
 REGIME_SEC = 0.15
-#: Long enough that a slow write is running when two readers come one after the other.
+#: The duration and the delay of a read inversion (see Rig._inversion), in seconds. They are long enough for two
+#: consecutive reads to fall within one slow write.
 INVERSION_SEC, INVERSION_DELAY = 0.6, 0.07
 SOUND_SEC, CONTROL_SEC = 20.0, 90.0
 #: The minimum number of writes, and how long a slow machine may take to reach it.
@@ -66,9 +68,9 @@ class Rig:
             time.sleep(INVERSION_SEC)
 
     def _inversion(self) -> int:
-        """Set up a new-old inversion, and return the writing instance.
+        """Set delays that could make a later read return an older value, and return the index of the writing instance.
 
-        A write reaches one node early; one reader is near that node, and another far from it.
+        Writes reach one node early. One reader has a fast path to that node, and another reader a slow one.
         """
         writer, near, far = self.random.sample(range(INSTANCES), 3)
         reached = self.random.choice(list(self.cluster.nodes))
@@ -79,7 +81,7 @@ class Rig:
         return writer
 
     def _random_delays(self) -> None:
-        """Every path gets a new delay; one node is behind for everybody."""
+        """Give every path a random delay, and add 40 ms to all paths to one node."""
         behind = self.random.choice(list(self.cluster.nodes))
         for routes in self.routes:
             for name, route in routes.items():

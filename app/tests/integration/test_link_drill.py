@@ -15,7 +15,7 @@ MODES = ("cp", "ap")
 
 
 @pytest.mark.long
-def test_lost_writes_are_counted_break_no_guarantee_and_are_recovered(regions: Regions, tmp_path: Path) -> None:
+def test_a_link_drill_passes_and_counts_lost_writes_and_replay_recovers_them(regions: Regions, tmp_path: Path) -> None:
     for region in (regions.west, regions.east):
         region.settings["DATA_FORMAT"] = "2"
         for name in NAMES:

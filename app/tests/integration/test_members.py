@@ -80,7 +80,7 @@ def only_on(cluster: Cluster, app: App, key: str, holders: tuple[str, ...], memb
 
 @contextmanager
 def clients(*apps: App, swapping: tuple[App, ...] = ()) -> Iterator[None]:
-    """Each writes and reads its own key all the while: no request fails, and none gets an older value.
+    """Run one client per app during the block, each on its own key. No request may fail or read a stale value.
 
     Through the apps in ``swapping``, every write is conditional on the one before.
     """
@@ -192,7 +192,10 @@ def test_removing_lost_nodes_loses_no_cp_write(five: Cluster) -> None:
 
 
 def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
-    """Create the state left by a run that was killed while db_g4 joined."""
+    """Create the state that `holdfast members` leaves if killed while adding db_g4.
+
+    Only db_g4 and the nodes in ``moved`` have the new membership.
+    """
     first = cluster.nodes["db_g1"].client().hgetall("holdfast:guard")
     del first[b"confirmed"]
     cluster.nodes["db_g4"].client().hset("holdfast:guard", mapping=first | {b"node": "db_g4"})
@@ -203,7 +206,7 @@ def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize(("moved", "wanted"), [(1, FIVE), (2, THREE)])
-def test_an_interrupted_switch_keeps_serving_and_can_be_finished_or_rolled_back(
+def test_an_interrupted_membership_change_keeps_serving_and_can_be_finished_or_rolled_back(
     growing: Cluster, moved: int, wanted
 ) -> None:
     cp = serve(growing)
@@ -216,7 +219,7 @@ def test_an_interrupted_switch_keeps_serving_and_can_be_finished_or_rolled_back(
     assert cp.read("old").json["value"] == "old"
 
 
-def test_a_disk_that_is_lost_in_the_middle_of_a_switch_needs_the_last_resort(growing: Cluster) -> None:
+def test_losing_a_disk_during_a_membership_change_requires_a_confirmed_repair(growing: Cluster) -> None:
     cp = serve(growing)
     only_on(growing, cp, "old", THREE[1:], THREE)
     cut_off_switch(growing, THREE[:1])

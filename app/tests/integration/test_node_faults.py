@@ -79,7 +79,7 @@ def opened(app: App, node: str, reasons: set[str]) -> None:
 
 
 def assert_rejoins(cluster: Cluster, app: App, node: str) -> None:
-    """Its breaker is closed, and with another node paused a write is acknowledged by it."""
+    """Assert that the node's breaker closes, and that the node acknowledges a write while another is paused."""
     wait_for(f"{node} is back", lambda: breaker(app, node)["state"] == "CLOSED")
     other = next(n for n in cluster.nodes if n != node)
     cluster.nodes[other].signal(signal.SIGSTOP)
@@ -91,7 +91,7 @@ def assert_rejoins(cluster: Cluster, app: App, node: str) -> None:
 
 
 def snapshots_fail(node: Node) -> None:
-    """The rename of the new dump onto a directory fails: Redis then refuses writes with MISCONF."""
+    """Make Redis refuse writes with MISCONF: a directory named dump.rdb makes its snapshot fail."""
     (node.directory / "data" / "dump.rdb").mkdir()
     node.client().config_set("save", "3600 1")
     node.client().bgsave()
@@ -170,7 +170,7 @@ def test_one_faulty_node_fails_no_request_and_two_lose_the_quorum(cluster: Clust
 
 
 def test_writes_survive_one_node_out_of_memory_but_not_two(cluster: Cluster) -> None:
-    """Queries are allowed and stores refused. Half of all calls fail at most, so the breaker may stay closed."""
+    """A full node answers queries and refuses stores. At most half its calls fail, so its breaker may stay closed."""
     app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
@@ -193,7 +193,7 @@ def test_writes_survive_one_node_out_of_memory_but_not_two(cluster: Cluster) -> 
 
 
 def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -> None:
-    """A node that reads a long append-only file back answers LOADING for seconds."""
+    """Redis answers LOADING for several seconds while it replays a long AOF."""
     app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)), cluster.nodes["db_g1"]
     fill = "for i = 1, 100000 do redis.call('HSET', 'cp:old' .. i, 't', '', 'k', 'v', 'v', 'x') end"
     client = node.client()
@@ -203,7 +203,7 @@ def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -
     wait_for("writes", lambda: load.codes["ok"] > 20)
     node.kill()
     opened(app, "db_g1", {"connect", "reset"})
-    node.extra = ["key-load-delay 50"]  # microseconds for each key: a slow disk
+    node.extra = ["key-load-delay 50"]  # microseconds per key, to simulate a slow disk
     node.start(wait=False)
     opened(app, "db_g1", {"loading"})
     cluster.nodes["db_g2"].kill()

@@ -11,7 +11,7 @@ from cluster import SRC, USUAL, free_port, wait_for
 from two_regions import NAMES
 from witnessed import acknowledged, client, more, running
 
-#: The detection time, and a few rounds in which the agents could claim.
+#: By this time a failover would have started: it covers the detection time and a few more polls by the agents.
 OVERDUE_SEC = 10
 
 
@@ -22,7 +22,7 @@ def world(tmp_path):
 
 @pytest.fixture
 def older(tmp_path):
-    """Arguments of ``run`` for the release that has leases, but does not report on them."""
+    """Keyword arguments that make ``run`` start an older release, which uses leases but does not report losing one."""
     archive = subprocess.check_output(["git", "archive", "76714929", "app/src"], cwd=SRC.parents[1])
     subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
     return {"launch": USUAL, "PYTHONPATH": str(tmp_path / "app/src")}
@@ -63,7 +63,7 @@ def test_a_worker_without_a_lease_reports_it_and_one_with_a_lease_deletes_the_re
 
 @pytest.mark.long
 @pytest.mark.parametrize("also", ["nothing", "replication", "polls", "redundancy", "restart", "older"])
-def test_the_standby_takes_over(world, older, also):
+def test_the_standby_takes_over_when_the_active_region_cannot_open_connections(world, older, also):
     old, spare, new = world.west.run("serve", "cp"), world.west.run("serve", "ap"), world.east.run("serve", "cp")
     if also == "older":
         world.west.run("serve", "cp", **older)
@@ -103,7 +103,8 @@ def test_the_standby_takes_over(world, older, also):
 def test_one_worker_with_a_lease_prevents_a_takeover(world, older, release, route):
     isolated = world.west.run("serve", "cp")
     leased = world.west.run("serve", "cp", **own_route(world, route), **(older if release == "older" else {}))
-    world.west.run("replicate", "ap", **own_route(world, "standby"))  # it polls too, but serves nobody
+    # The replicator polls the standby too, but serves no clients, so it must not prevent the takeover.
+    world.west.run("replicate", "ap", **own_route(world, "standby"))
     world.arm()
     cut_outbound(world)
     wait_for("a lease ends", lambda: not isolated.ready())
@@ -127,7 +128,7 @@ def test_a_lost_lease_in_an_older_release_triggers_no_takeover(world, older):
 
 @pytest.mark.long
 @pytest.mark.parametrize("replicated", [True, False])
-def test_a_fenced_region_is_not_replaced(world, replicated):
+def test_a_fenced_region_triggers_no_takeover(world, replicated):
     world.west.run("serve", "cp")
     world.arm()
     lock = world.east.root / "runbook.lock"

@@ -43,7 +43,7 @@ def refused(cluster: Cluster, names: tuple[str, ...], *command: str) -> tuple[in
 
 
 def started(cluster: Cluster, names: tuple[str, ...]) -> tuple[App | None, str]:
-    """The service with these nodes, or why it does not start."""
+    """Start the service with these NODES. Return (app, ""), or (None, the error) if it does not start."""
     try:
         return cluster.run("serve", NODES=listed(cluster, names)), ""
     except AssertionError as error:
@@ -135,7 +135,7 @@ def guards_of(cluster: Cluster, *names: str) -> list[dict[bytes, bytes]]:
 
 
 def test_the_membership_is_not_recorded_while_a_node_is_empty(cluster: Cluster) -> None:
-    """The empty node may have been added by a wrong edit of the list."""
+    """An empty node may have been added to NODES by mistake, so the list cannot be trusted yet."""
     for node in cluster.nodes.values():
         node.client().hdel("holdfast:guard", "nodes")
     cluster.nodes["db_g3"].client().flushall()
@@ -146,7 +146,7 @@ def test_the_membership_is_not_recorded_while_a_node_is_empty(cluster: Cluster) 
     assert [guard.get(b"nodes") for guard in guards(cluster)] == [b"db_g1,db_g2,db_g3"] * 3
 
 
-def test_the_order_of_the_list_and_the_addresses_do_not_matter(cluster: Cluster) -> None:
+def test_a_reordered_node_list_with_other_addresses_is_accepted(cluster: Cluster) -> None:
     app = cluster.run("serve", NODES=listed(cluster, THREE[::-1]).replace("127.0.0.1", "localhost"))
     write_all(app, "old")
 

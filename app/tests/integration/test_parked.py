@@ -1,4 +1,4 @@
-"""`holdfast parked`: future-dated entries are listed, and restamped at their origin."""
+"""`holdfast parked` lists future-dated AP entries, and gives them current versions on the node that wrote them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The probe's lock and counter on the real service, and what a drill makes of them."""
+"""The probe's lock and counter clients on the real service, and how their results affect a drill's verdict."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: 
 
 
 @pytest.mark.long
-def test_format_1_runs_no_lock_or_counter(shared: Cluster, tmp_path: Path) -> None:
+def test_the_probe_skips_the_lock_and_counter_on_data_format_1(shared: Cluster, tmp_path: Path) -> None:
     assert probed(shared, tmp_path, "1") is None
 
 
 @pytest.mark.long
-def test_a_counter_that_is_wiped_behind_the_service_is_noticed(shared: Cluster, tmp_path: Path) -> None:
+def test_the_probe_reports_lost_increments_when_its_counter_is_deleted(shared: Cluster, tmp_path: Path) -> None:
     def wipe(out: Path) -> None:
         def increments() -> list[int]:
             return [r["seen"] for r in lines(out) if r["type"] == "increment" and r["outcome"] == "ok"]
@@ -66,7 +66,7 @@ def increment(epoch: int, seen: int, at: float) -> dict:
         pytest.param([increment(1, 0, 1)], False, False, id="two increments of one value"),
     ],
 )
-def test_only_an_unplanned_failover_excuses_a_loss(
+def test_lock_and_counter_losses_are_tolerated_only_in_an_unplanned_failover(
     tmp_path: Path, more: list[dict], planned_passes: bool, unplanned_passes: bool
 ) -> None:
     log = drill_files.probe()

@@ -250,7 +250,7 @@ def test_unreadable_writes_are_neither_present_nor_lost(serve: Callable[..., Fak
     assert report(out)["modes"]["cp"]["recovery"]["never_read"] == 0
 
 
-def test_ap_is_lost_only_if_no_target_has_it(serve: Callable[..., FakeService], out: Path) -> None:
+def test_an_ap_write_counts_as_lost_only_if_no_target_has_it(serve: Callable[..., FakeService], out: Path) -> None:
     has, lacks = serve(), serve()
     run(out, "--target", f"a/ap={has.url}", "--rate", "20", "--duration", "1")
     count = len(acknowledged(out))

@@ -59,7 +59,7 @@ def test_the_drill_passes_only_if_the_fenced_edge_closes_the_connection(move: Sw
 
 
 @pytest.mark.long
-def test_a_slow_response_at_the_fence_does_not_free_the_client(move: Switchover) -> None:
+def test_a_slow_response_from_the_fenced_edge_does_not_make_the_client_reconnect(move: Switchover) -> None:
     with move.drill.running(*move.options, "--timeout=1.5"):
         move.change_dns()
         move.old.hang, move.old.refuse = True, FENCED

@@ -91,7 +91,7 @@ def test_serve_refuses_a_bad_secret(shared: Cluster, tmp_path: Path, name: str, 
 
 @pytest.mark.parametrize("command", ["serve", "replicate"])
 def test_two_names_of_one_server_are_refused(shared: Cluster, command: str) -> None:
-    """The addresses differ, so only the run id can reveal the duplicate."""
+    """The two addresses differ, so only Redis's run_id reveals that they are the same server."""
     ports = [node.port for node in shared.nodes.values()]
     nodes = f"db_g1=127.0.0.1:{ports[0]},db_g2=localhost:{ports[0]},db_g3=127.0.0.1:{ports[2]}"
     output = refused_start(command, shared.env("ap") | {"NODES": nodes})
@@ -160,7 +160,7 @@ def test_mutual_tls_works_and_rejects_another_ca(tls_cluster: Cluster, pki: Path
     assert cp.write("k", "over tls").status == 200
     assert cp.read("k").json["value"] == "over tls"
     assert ap.write("k", "over tls").status == 200
-    # A client whose certificate another authority signed, and one that trusts another authority, get nowhere.
+    # Connections fail if the client's certificate is from another CA, or if the client trusts only another CA.
     other = authority(pki, "other")
     cert, key = certificate(pki, other, "stranger", "IP:127.0.0.1")
     code, report = tls_cluster.bootstrap(REDIS_TLS_CERT_FILE=str(cert), REDIS_TLS_KEY_FILE=str(key))

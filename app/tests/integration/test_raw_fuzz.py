@@ -66,7 +66,7 @@ def assert_documented(status: int, body: dict[str, object], raw: bytes) -> None:
 
 def assert_alive_and_clean(app: App) -> None:
     assert app.request("GET", "/health/live", token=None).status == 200
-    text = app.log.read_text(encoding="utf-8")  # fails on bytes that are not text
+    text = app.log.read_text(encoding="utf-8")  # raises if the log contains invalid UTF-8
     for line in text.split("\n")[:-1]:
         entry = json.loads(line)
         assert re.fullmatch(r"[\x20-\x7e]*", line), "an unescaped character"
@@ -149,7 +149,7 @@ BROKEN: dict[str, tuple[bytes, int | None]] = {
 
 @pytest.mark.parametrize("name", BROKEN)
 def test_each_broken_request_gets_its_error(app: App, name: str) -> None:
-    """A status of None: the server may choose which 4xx."""
+    """Where BROKEN gives None as the expected status, any 4xx is accepted."""
     raw, wanted = BROKEN[name]
     # Keep the connection open, as some clients do: the response must not depend on EOF.
     output = exchange(app, raw, half_close=False)
@@ -247,7 +247,7 @@ def mutated(rnd: Random) -> bytes:
 
 
 def test_mutated_requests_get_only_documented_responses(app: App) -> None:
-    """Seeded. The server may close a truncated request without responding."""
+    """The mutations use a fixed seed. The server may close the connection without answering a truncated request."""
     rnd, statuses = Random(11), Counter()
     for _ in range(ROUNDS):
         raw = mutated(rnd)
@@ -264,7 +264,7 @@ def test_mutated_requests_get_only_documented_responses(app: App) -> None:
     assert_alive_and_clean(app)
 
 
-def test_negative_control_of_the_log_check(app: App) -> None:
+def test_negative_control_forged_log_lines_and_invalid_responses_are_detected(app: App) -> None:
     with app.log.open("a") as log:
         log.write('{"event": "FORGED"}\n')
     with pytest.raises(AssertionError):

@@ -11,11 +11,12 @@ import pytest
 from cluster import TOKENS, App, Cluster
 
 MIB = 1024 * 1024
-#: The most that a client can send: twice the largest value, the final drain (4 MiB) and the kernel's buffers.
+#: The most bytes that a client can send before it is cut off. This covers twice the largest value, the 4 MiB that the
+#: server discards before closing, and the kernel's buffers.
 BOUND = 24 * MIB
 OFFERED = 64 * MIB
 
-#: The server without its bound, for the controls.
+#: Runs the server without its limit on reading rejected bodies, for the negative control.
 _BOUNDLESS = """
 import os
 from gunicorn.http.parser import Parser
@@ -64,7 +65,7 @@ def send(app: App, case: str, goes_on: Callable[[int, float], bool], size: int, 
                     with contextlib.suppress(BlockingIOError):
                         answer = connection.recv(64)
                     connection.settimeout(15)
-        except OSError:  # it was closed
+        except OSError:  # the server closed the connection
             assert answer.startswith(b"HTTP/1.1 " + status), answer
         return sent, time.monotonic() - started
 
@@ -83,7 +84,7 @@ def test_a_fast_sender_is_cut_off(app: App, case: str) -> None:
     assert app.write("after", "v").status == 200
 
 
-def test_a_fast_sender_of_chunks_is_cut_off_after_the_largest_value(app: App) -> None:
+def test_a_chunked_upload_is_cut_off_once_it_exceeds_the_value_size_limit(app: App) -> None:
     assert fast(app, "too large, chunked") < BOUND
 
 

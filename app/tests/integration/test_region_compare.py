@@ -51,7 +51,7 @@ def lose(regions: Regions) -> tuple[App, App]:
     for app in old.values():
         for key in ("kept", "over", "deleted", "both", "both-deleted", "deleted-twice"):
             assert app.write(key, f"before {key}").status == 200
-    for node in west.nodes.values():  # written long before the cut, and overwritten since: nothing is lost
+    for node in west.nodes.values():  # "long-ago" is replicated and later overwritten in east, so it is not lost
         made = {"t": f"00000001.{1:016x}.{7:028x}", "k": "v", "v": "long ago"}
         node.client().hset("cp:long-ago", mapping=made)
     long_ago = {"ver": f"00000001.{1:012x}0000.db_g1", "k": "v", "v": "long ago"}
@@ -77,7 +77,7 @@ def lose(regions: Regions) -> tuple[App, App]:
         app.stop()
     regions.fail_over()
     new = east.run("serve", "cp"), east.run("serve", "ap")
-    east.run("replicate", "ap")  # without it AP reads are stale, and a replay trusts none
+    east.run("replicate", "ap")  # without a replicator, AP reads are stale, and replay rejects stale reads
     wait_for("settled", lambda: east.states() == ["member"] * 3)
     for app in new:
         wait_for("serves", app.ready)
@@ -97,7 +97,8 @@ def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: 
     assert (code, result["result"], result["complete"]) == (4, "found", True), result
     assert (result["region"], result["serving"], result["epoch"]) == ("west", "east", 2)
     assert out.stat().st_mode & 0o777 == 0o600
-    # "kept" was overwritten seconds after it was replicated. Whether a heartbeat proves that depends on timing.
+    # "kept" was replicated just before the cut, then overwritten in east. It counts as a conflict unless a later
+    # heartbeat proves that it was replicated, which depends on timing.
     proven = {mode: count == 2 for mode, count in result["superseded"].items()}
     wrote_over = {mode: CONFLICT if known else CONFLICT | {"kept"} for mode, known in proven.items()}
     assert by_class(lines, "cp") == {"safe": SAFE | {"one-node"}, "conflict": wrote_over["cp"]}
@@ -167,7 +168,7 @@ def test_replay_skips_and_reports_keys_changed_since_the_comparison(regions: Reg
     assert (result["replayed"], result["already"]) == (3, 1)
     assert cp.read("over").json["value"] == cp.read("lost").json["value"] == "by a client"
     assert ap.read("lost").code == "not_found", "no URL was given for that mode"
-    # Control: without the read before the write the client's value is overwritten.
+    # Negative control: a replay that does not check for changes overwrites the client's value.
     code, result, stderr = replay(out, launch=(str(HERE / "broken_replay.py"),), cp=cp)
     assert (code, result["changed"]) == (0, 0), stderr
     assert cp.read("over").json["value"] == "after over"
@@ -258,7 +259,7 @@ def test_a_node_failure_marks_the_output_as_incomplete(regions: Regions, tmp_pat
         victim.start()
         if whose is regions.east:
             break
-        # The other old nodes were read to their end: only what is on db_g2 alone may be missing.
+        # West's other nodes were scanned completely, so only keys stored on db_g2 alone may be missing.
         lines = [json.loads(text) for text in out.read_text().splitlines()][:-1]
         assert by_class(lines, "cp")["safe"] >= SAFE
         out.unlink()

@@ -1,4 +1,7 @@
-"""`region compare` when the active region's epoch rose after its promotion or it was not promoted last."""
+"""`region compare` after unusual epoch histories.
+
+Either the active region raised its epoch again after its promotion, or the other region was promoted more recently.
+"""
 
 from __future__ import annotations
 
@@ -64,7 +67,7 @@ def unfence(region: Region, epoch: int) -> None:
 def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
     regions: Regions, tmp_path: Path, how: str, known: bool
 ) -> None:
-    """``known``: the nodes still record the promotion's epoch, which a wipe and repair would erase."""
+    """``known`` says whether the guards still record the promotion's epoch. A wipe and repair would erase it."""
     west, east = regions.west, regions.east
     west.run("replicate", "ap")
     old = west.run("serve", "cp"), west.run("serve", "ap")
@@ -106,7 +109,8 @@ def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
     classes, result = found(west, tmp_path / "lost.jsonl")
     both, only = ("undone", "undone") if how == "adopted" else ("conflict", "safe")
     assert classes["ap"] == {"k": both, "over": only}
-    # Only the heartbeats prove that "long-ago" was replicated, and they might date from the adoption.
+    # Only the recorded heartbeats prove that "long-ago" was replicated. Without the promotion's epoch they are not
+    # trusted, because `region adopt` might have recorded them.
     doubted = {"long-ago": both} if how == "adopted" and not known else {}
     assert classes["cp"] == {"k": both, "over": only, **doubted}
     assert result["parted_epoch"] == 2, result
@@ -164,7 +168,8 @@ def test_after_a_split_brain_the_chosen_region_keeps_its_acknowledged_writes(
         # East's "west only" is older than west's, and "long-ago" is known to have been replicated.
         assert classes["cp"] == {**both, "west only": "safe"}
     else:
-        # West overwrote the "west only" that east has, and east overwrote "long-ago" after replicating it.
+        # "west only" is not listed, because west overwrote the version that east has. "long-ago" is safe to replay,
+        # because only east changed it after it was replicated.
         assert classes["cp"] == {**both, "east only": "safe", "long-ago": "safe"}
     assert result["superseded"] == {"cp": 1, "ap": 0}, result
     code, done, stderr = replay(out, cp=apps[stays])

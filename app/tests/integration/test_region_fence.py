@@ -218,7 +218,7 @@ def repair(region: Region, *arguments: str) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
-def test_a_repair_does_not_lift_a_fence_nor_take_over_from_the_region_that_serves(regions: Regions) -> None:
+def test_repair_neither_lifts_a_fence_nor_takes_over_from_the_active_region(regions: Regions) -> None:
     east = fail_over_to_east(regions)
     west = regions.west
     before = {n: west.guard(n) for n in NAMES}
@@ -240,7 +240,10 @@ def test_a_repair_does_not_lift_a_fence_nor_take_over_from_the_region_that_serve
 
 
 def test_repair_without_a_quorum_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
-    """This happens while the other region loads its data. Its epoch is unknown, so both could serve at the same one."""
+    """Guards are unreadable while the other region loads its data.
+
+    Its epoch is then unknown, so a repair could leave both regions serving at the same epoch.
+    """
     west, east = regions.west, regions.east
     regions.fail_over(2)
     for name in NAMES:
@@ -286,7 +289,7 @@ def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: 
     assert wait_for("serves", lambda: app.write("k", "v").status == 200)
 
 
-def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Regions) -> None:
+def test_replication_lag_is_reported_even_if_the_standbys_clock_is_behind(regions: Regions) -> None:
     app, pulls = regions.east.run("serve", "cp"), regions.east.run("replicate", "ap")
     wait_for("standby", lambda: health_reason(app) == "standby")
     ahead = int(time.time() * 1000) + 3_600_000
@@ -341,7 +344,7 @@ def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions)
 
 
 def test_bootstrap_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
-    """This happens while nodes load their data. The test uses an ACL instead, which lasts as long as needed."""
+    """Guards are unreadable while nodes load their data. An ACL simulates that for as long as the test needs."""
     regions.detach()
     for node in regions.east.nodes.values():
         node.client().flushall()

@@ -1,4 +1,4 @@
-"""Which region serves: standby, fence, the other region's epoch, and started nodes that wait to be confirmed."""
+"""Only the active region serves. Covers the standby, fencing, region epochs, and confirming restarted nodes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def events(app: App, name: str) -> list[dict[str, object]]:
     return [e for e in app.entries() if e["event"] == name]
 
 
-def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> None:
+def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> None:
     cp, ap = regions.east.run("serve", "cp"), regions.east.run("serve", "ap")
     replicator = regions.east.run("replicate", "ap")
     beats = regions.west.run("replicate", "ap")
@@ -59,7 +59,7 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
     for cable in regions.cables.values():
         cable.cut = True
     wait_for("the lag shows", lambda: replicator.metric(lag) > 2)
-    for node in regions.east.nodes.values():  # the link is down: the node shows no data any more
+    for node in regions.east.nodes.values():  # break replication, so that the replicas refuse reads
         node.client().config_set("masterauth", "wrong")
         node.client().execute_command("CLIENT", "KILL", "TYPE", "master")
     wait_for("no data", lambda: replicator.metric('region_replication_link_up{node="db_g1"}') == 0)
@@ -129,7 +129,7 @@ def test_fenced_nodes_reject_requests_until_they_are_unfenced(regions: Regions) 
     assert app.write("k", "on").json["version"].startswith("00000003.")
 
 
-def test_a_region_that_was_promoted_keeps_the_other_one_fenced(regions: Regions) -> None:
+def test_the_old_region_cannot_be_unfenced_after_the_standby_is_promoted(regions: Regions) -> None:
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
     wait_for("copied", lambda: regions.east.nodes["db_g1"].client().hget("holdfast:guard", "state") == b"fenced")
     regions.fail_over(2)
@@ -152,7 +152,7 @@ def test_promotion_refuses_unready_nodes_and_resumes_after_a_kill(regions: Regio
     east.nodes["db_g2"].client().config_set("maxmemory", "0")
     assert east.states() == ["member"] * 3
     assert east.guard("db_g1")["region"] == "west"
-    # Simulate a kill after the first node was marked.
+    # Simulate a promotion that was killed after marking the first node as recovering.
     east.nodes["db_g1"].client().hset(
         "holdfast:guard",
         mapping={"state": "recovering", "region": "east", "region_epoch": "2", "incarnation": "cut-off"},

@@ -40,7 +40,7 @@ def power_back(region: Region) -> None:
 def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_unreplicated_writes(
     regions: Regions, tmp_path: Path
 ) -> None:
-    """No running node knows that the standby had taken over for a while."""
+    """The standby takes over and then loses power too, so the restarted west cannot learn of the failover."""
     west, east = regions.west, regions.east
     old = start_both_modes(west)
     for app in old:
@@ -78,7 +78,7 @@ def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_un
     power_back(east)
     wait_for("east sees that it is over", lambda: east.states() == ["fenced"] * 3)
     for app in old:
-        for key in ("k", "never arrived"):  # AP: the write may have been another node's
+        for key in ("k", "never arrived"):  # poll, because in AP mode another node may have taken the write
             wait_for(key, lambda a=app, k=key: a.read(k).json.get("value") == "acknowledged by west")
     code, result, lines = compare(east, tmp_path / "lost.jsonl")
     assert (code, result["complete"]) == (4, True), result

@@ -27,7 +27,10 @@ def everywhere(east: Restorable, key: str, value: str) -> None:
 
 
 def first_and_second(east: Restorable, cp: App, ap: App) -> tuple[int, dict[str, str]]:
-    """Write "first", and two seconds later "second". Return a time between them, and the second versions."""
+    """Write "first", and two seconds later "second".
+
+    Return a restore point between the writes, and the version of the second write in each mode.
+    """
     for app in (cp, ap):
         for key in ("k", "deleted"):
             assert app.write(key, "first").status == 200
@@ -52,7 +55,7 @@ def serve_again(*apps: App) -> None:
 
 
 def written(app: App, value: str) -> str:
-    """The version of a write of "k"; on a busy machine the first tries may find no quorum yet."""
+    """Write "k" and return its version. Retries, because on a busy machine there may be no quorum yet."""
     version: str = wait_for("it takes a write", lambda: app.write("k", value).json.get("version"))
     return version
 
@@ -159,7 +162,7 @@ def test_a_region_restore_can_be_undone(east: Restorable) -> None:
 
 
 def test_a_node_that_missed_one_restore_is_refused_by_the_next(east: Restorable) -> None:
-    """It came back without a wipe, and is then fenced and backed up like the others."""
+    """The node restarts without being wiped, and is then fenced like the others, which must not hide its old data."""
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect()
@@ -233,8 +236,10 @@ def test_control_adopting_an_unrestored_node_brings_back_undone_writes(east: Res
     wait_for("AP merges it", lambda: ap.read("k").json.get("value") == "second")
 
 
-def test_the_newest_backups_of_replicas_are_merged_and_an_empty_standby_follows(regions: Regions) -> None:
-    """As runbooks/recover.yml does it. Only the last node's backup has the last key."""
+def test_a_region_is_recovered_from_its_replicas_newest_backups_and_an_empty_standby_follows_it(
+    regions: Regions,
+) -> None:
+    """Follows the steps of runbooks/recover.yml. Only the last node's backup has the last key."""
     west, east = regions.west, regions.east
     cp, stores = west.run("serve", "cp"), {name: Backups(east, east.root / f"{name}.store", name) for name in NAMES}
     for name, store in stores.items():

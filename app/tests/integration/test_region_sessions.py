@@ -57,7 +57,7 @@ class Sessions:
                 if written.status != 200:
                     continue
                 answer = apps[reads].read(key, headers={TOKEN: written.headers[TOKEN]})
-            except OSError:  # it is being stopped
+            except OSError:  # the app instance is being stopped
                 continue
             session = written.headers[TOKEN] if grown else ""
             if answer.code in (None, "not_found"):
@@ -102,7 +102,11 @@ def around_a_promotion(
 
 def test_read_your_writes_is_never_falsely_claimed_across_a_promotion(regions: Regions) -> None:
     def enough(sessions: Sessions) -> bool:
-        """Only sessions started after the promotion get the guarantee, so count every response of older ones."""
+        """Whether both kinds of client have over 100 responses.
+
+        For new sessions, only responses that confirm read-your-writes count. Sessions from before the promotion never
+        get that confirmation, so all their responses count.
+        """
         return sessions.seen[False][True, True] > 100 and sessions.seen[True].total() > 100
 
     assert not around_a_promotion(regions, enough).lies
@@ -119,7 +123,7 @@ def early(out: Path) -> list[dict[str, Any]]:
 
 
 @pytest.mark.long
-def test_the_probe_counts_a_declined_session_read_as_no_violation(
+def test_the_probe_reports_no_violation_for_a_miss_with_read_your_writes_false(
     regions: Regions, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
     west, east, out = west_serves(regions), {}, tmp_path / "probe.jsonl"

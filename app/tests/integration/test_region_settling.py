@@ -1,4 +1,7 @@
-"""Settling after a promotion: CP data syncs under load, AP data merges, and a killed run can be repeated."""
+"""Settling, in which newly promoted nodes sync their data with each other.
+
+CP data syncs under load, AP data merges, and a killed run can be repeated.
+"""
 
 from __future__ import annotations
 

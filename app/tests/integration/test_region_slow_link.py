@@ -17,7 +17,7 @@ from holdfast.probe.records import stamp
 
 HOLDFAST = [sys.executable, "-m", "holdfast"]
 ENV = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(SRC)}
-#: Bytes a second on each link; the probe's writes make more than four times as many.
+#: The bandwidth of each throttled link, in bytes per second. The probe's writes need over four times as much.
 SLOW = 2500.0
 
 

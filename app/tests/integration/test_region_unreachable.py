@@ -63,7 +63,7 @@ def test_an_unreachable_standby_adds_no_latency_threads_or_log_lines(regions: Re
 
 
 def test_status_waits_for_a_slow_node_of_its_own_region(regions: Regions) -> None:
-    """Otherwise a promotion would mistake a busy host for a lost one."""
+    """If `region status` gave up sooner, a promotion would mistake a busy host for a lost one."""
     node = regions.west.nodes["db_g2"]
     with ThreadPoolExecutor(1) as pool:
         node.signal(signal.SIGSTOP)

@@ -134,7 +134,9 @@ def test_a_killed_repair_succeeds_when_rerun(cluster: Cluster) -> None:
     assert all(int(app.read(k).json["value"]) >= n for k, n in seen["acknowledged"].items())
 
 
-def test_large_values_are_copied_in_small_batches_and_old_ones_pass_the_floor(cluster: Cluster) -> None:
+def test_repair_copies_large_values_in_small_batches_including_those_below_the_collection_floor(
+    cluster: Cluster,
+) -> None:
     values = {f"ü\\{i}": str(i) * (100_000 if i % 2 else i) for i in range(100)}
     for name in ("db_g2", "db_g3"):
         client = cluster.nodes[name].client()
@@ -144,7 +146,7 @@ def test_large_values_are_copied_in_small_batches_and_old_ones_pass_the_floor(cl
             client.hset(f"ap:{key}", mapping={"ver": f"00000001.{1:016x}.db_g2", "k": "v", "v": value})
     empty(cluster, "db_g1")
     target = cluster.nodes["db_g1"].client()
-    target.config_set("proto-max-bulk-len", "4mb")  # each mode has 10 MB
+    target.config_set("proto-max-bulk-len", "4mb")  # too small to copy a mode's 10 MB in one batch
     code, lines = repair(cluster, "db_g1")
     assert code == 0, lines
     for mode in ("cp", "ap"):
@@ -234,7 +236,7 @@ def test_repair_without_a_quorum_requires_confirmation(cluster: Cluster) -> None
     assert {guard(cluster, n)["region_epoch"] for n in cluster.nodes} == {"2"}
 
 
-def test_old_values_that_may_have_been_collected_are_named_and_kept(cluster: Cluster) -> None:
+def test_repair_reports_and_keeps_old_values_that_may_have_been_deleted(cluster: Cluster) -> None:
     def old_disks(floor: str) -> dict[str, Any]:
         """Repair with two non-voting nodes, of which only one has a value. Return the REPAIR_IN_DOUBT event."""
         for name in ("db_g2", "db_g3"):
@@ -282,7 +284,7 @@ def test_a_node_that_missed_a_repair_without_quorum_must_be_wiped(cluster: Clust
     assert registers(cluster, "db_g3") == registers(cluster, "db_g1")
 
 
-def test_a_voting_member_is_repaired_only_with_suspect(cluster: Cluster) -> None:
+def test_a_voting_member_is_repaired_only_with_the_suspect_option(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "kept")
     wait_for("on all nodes", lambda: all(registers(cluster, n) for n in cluster.nodes))

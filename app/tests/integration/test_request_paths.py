@@ -25,7 +25,7 @@ from holdfast.telemetry import logs
 BOSS = {"Authorization": f"Bearer {TOKENS['boss']}"}
 READER = {"Authorization": f"Bearer {TOKENS['reader']}"}
 SLOW = {"Authorization": f"Bearer {TOKENS['slow']}"}
-#: method, target, headers, body; in this order, so that later ones find what earlier ones wrote.
+#: Requests as (method, target, headers, body). The order matters: later requests read what earlier ones wrote.
 TABLE: list[tuple[str, str, dict[str, str], bytes]] = [
     ("POST", "/write/k", BOSS, b"hello"),
     ("GET", "/read/k", BOSS, b""),

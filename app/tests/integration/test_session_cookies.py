@@ -1,4 +1,4 @@
-"""Read-your-writes with cookies: session records that move, get lost or are forged, key rotation, and their HLC."""
+"""Read-your-writes with cookies: moved, lost and forged sessions, version ordering, and secret key rotation."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cluster import SECRET_KEY, App, Cluster, Reply, wait_for
 
 
 def cookie(reply: Reply) -> str | None:
-    """What a browser would send back."""
+    """The reply's cookie as name=value, as a browser would send it back, or None if it sets no cookie."""
     value = reply.headers["Set-Cookie"]
     return value.partition(";")[0] if value else None
 
@@ -53,7 +53,7 @@ def test_a_write_sets_a_cookie_and_using_it_extends_the_session(cluster: Cluster
     assert "read_your_writes" not in app.read("k").json, "no guarantee without a session"
 
 
-def test_a_client_with_a_token_header_has_no_record(cluster: Cluster) -> None:
+def test_a_client_that_sends_a_session_token_gets_no_cookie_or_stored_session(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     written = app.write("k", "1", headers={"X-Session-Token": ""})
     assert written.headers["Set-Cookie"] is None
@@ -117,7 +117,7 @@ def test_forged_unknown_and_expired_sessions_are_not_honoured(cluster: Cluster) 
     assert honoured(app, "k", cookie_header(real)) is False, "the session record was lost"
 
 
-def test_a_session_with_writes_in_a_lost_incarnation_stays_unconfirmed_after_new_writes(cluster: Cluster) -> None:
+def test_new_writes_do_not_restore_read_your_writes_after_a_sessions_node_was_restored(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     first = app.write("k", "1")
     headers, token = cookie_header(cookie(first)), first.headers["X-Session-Token"]
@@ -132,7 +132,9 @@ def test_a_session_with_writes_in_a_lost_incarnation_stays_unconfirmed_after_new
 
 
 @pytest.mark.parametrize("kind", ["token", "cookie"])
-def test_a_session_goes_on_after_an_incarnation_has_ended(cluster: Cluster, kind: str) -> None:
+def test_a_session_still_reads_its_new_writes_after_its_node_gets_a_new_incarnation(
+    cluster: Cluster, kind: str
+) -> None:
     """As after a failover: read-your-writes cannot be confirmed, but newer writes are found from any zone."""
     here, there = (cluster.run("serve", "ap", z) for z in ("db_g1", "db_g2"))
 
@@ -156,7 +158,7 @@ def test_a_session_goes_on_after_an_incarnation_has_ended(cluster: Cluster, kind
 
 
 @pytest.mark.parametrize("kind", ["token", "cookie", "none"])
-def test_a_session_never_writes_below_its_own_last_version(cluster: Cluster, kind: str) -> None:
+def test_a_sessions_writes_get_increasing_versions_across_zones(cluster: Cluster, kind: str) -> None:
     here, there = (cluster.run("serve", "ap", z, MAX_CLOCK_DRIFT_MS="60000") for z in ("db_g1", "db_g2"))
     ahead = int(time.time() * 1000) + 30_000
     cluster.nodes["db_g1"].client().hset("holdfast:ap", "hlc", f"{ahead:012x}0000")
@@ -172,7 +174,9 @@ def test_a_session_never_writes_below_its_own_last_version(cluster: Cluster, kin
     assert above is (kind != "none"), "the control without a session writes below"
 
 
-def test_the_secret_key_is_rotated_with_an_overlap(cluster: Cluster, tmp_path: Path) -> None:
+def test_sessions_survive_a_secret_key_rotation_only_if_the_previous_key_is_kept(
+    cluster: Cluster, tmp_path: Path
+) -> None:
     old = cluster.run("serve", "ap")
     written = old.write("k", "1")
     apps = {}

@@ -63,7 +63,7 @@ def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(cl
     sent = 0
 
     def answered() -> dict[str, float]:
-        """Send requests during one measurement. The caller repeats this until the two overlap."""
+        """Send requests while `holdfast slow` runs. Return its figures, or {} if it saw none of the requests."""
         nonlocal sent
         command = [*program(None), "slow", "--json", SECONDS, url]
         with subprocess.Popen(command, env=cluster.env("cp", **given), stdout=subprocess.PIPE, text=True) as process:

@@ -18,9 +18,10 @@ from cluster import TOKENS, USUAL, App, Cluster, wait_for
 from holdfast.server.worker import CONNECTIONS, REQUEST_SEC
 
 MIB = 1024 * 1024
-#: The default of role app. The master process and the kernel's buffers need their part of it too.
+#: The default container memory limit of role `app`, and the worker's share of it. The master process and the kernel's
+#: buffers need the rest.
 LIMIT, WORKER_MAY_USE = 256 * MIB, 200 * MIB
-#: 1 MiB, and three times as much in JSON.
+#: A value that takes 1 MiB in UTF-8, and 3 MiB when escaped in JSON.
 CYRILLIC = "я" * (MIB // 2)
 HEADERS = f"Host: x\r\nAuthorization: Bearer {TOKENS['boss']}\r\n"
 Connect = Callable[[App, str], socket.socket]
@@ -42,7 +43,7 @@ def in_use(app: App) -> float:
 
 @pytest.fixture
 def connect() -> Iterator[Connect]:
-    """Opens clients that send the given text and never read."""
+    """Yield a function that opens a connection, sends the given text, and leaves the response unread."""
     with ExitStack() as sockets:
 
         def connected(app: App, sent: str) -> socket.socket:
@@ -60,7 +61,7 @@ def connect() -> Iterator[Connect]:
 def test_stalled_readers_do_not_exhaust_memory(shared: Cluster, connect: Connect, mode: str, version: str) -> None:
     # On a busy machine, the nodes need more than the default second to send 120 MiB.
     app = serve(shared, mode, NETWORK_TIMEOUT_SEC="3")
-    if mode == "ap":  # a read falls back to another node if its own is slow, and nothing replicates here
+    if mode == "ap":  # store the value on every node: a slow read falls back to another, and no replicator runs
         for node in ("db_g2", "db_g3"):
             other = shared.run("serve", mode, node, NETWORK_TIMEOUT_SEC="20")
             assert other.write("large", CYRILLIC).status == 200
@@ -79,7 +80,9 @@ def test_stalled_readers_do_not_exhaust_memory(shared: Cluster, connect: Connect
 
 
 @pytest.mark.parametrize("framing", [f"Content-Length: {MIB}\r\n\r\n", "Transfer-Encoding: chunked\r\n\r\n100000\r\n"])
-def test_stalled_uploads_give_way_to_other_clients(shared: Cluster, connect: Connect, framing: str) -> None:
+def test_stalled_uploads_are_evicted_to_make_room_for_other_clients(
+    shared: Cluster, connect: Connect, framing: str
+) -> None:
     app = serve(shared, "cp", NETWORK_TIMEOUT_SEC="0.5")
     uploads = [connect(app, f"POST /write/stalled HTTP/1.1\r\n{HEADERS}{framing}{'x' * 20_000}") for _ in range(60)]
     refusal = uploads[-1].recv(4096)
@@ -104,12 +107,12 @@ def test_excess_large_writes_are_rejected_within_the_memory_limit(cluster: Clust
 def try_write(app: App) -> tuple[int, str | None, str | None] | None:
     try:
         reply = app.write("large", CYRILLIC)
-    except ConnectionError:  # refused, and closed before this client had sent it all
+    except ConnectionError:  # the server refused the request and closed the connection during the upload
         return None
     return reply.status, reply.code, reply.json.get("reason")
 
 
-def test_large_requests_queue_and_a_hung_node_does_not_pin_their_replies(cluster: Cluster) -> None:
+def test_large_requests_queue_and_a_hung_node_does_not_keep_their_replies_in_memory(cluster: Cluster) -> None:
     app = serve(cluster, "cp", NETWORK_TIMEOUT_SEC="20")
     value = "x" * MIB
     with ThreadPoolExecutor(30) as pool:

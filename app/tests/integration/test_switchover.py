@@ -43,7 +43,7 @@ def exit_codes(world):
 
 
 def fence_with_a_stalled_replica(world):
-    """A paused replica stays connected, but applies nothing."""
+    """Start a switchover that stalls after fencing west, because one replica stays connected but applies no writes."""
     world.east.nodes["db_g3"].client().execute_command("CLIENT", "PAUSE", 60_000, "WRITE")
     start_workers(world, "db_g1", "db_g2,db_g3")
     wait_for("the fence", lambda: world.west.states() == ["fenced"] * 3)
@@ -54,7 +54,7 @@ def health(region, **environment):
     return done.stdout.decode()
 
 
-def test_the_workers_promote_every_write_once_all_of_them_run(world):
+def test_the_switchover_waits_for_all_workers_and_loses_no_write(world):
     old, new = world.west.run("serve", "cp"), world.east.run("serve", "cp")
     start_workers(world, "db_g1")
     node = world.east.nodes["db_g1"].client()
@@ -94,7 +94,7 @@ def test_an_operator_who_lifts_the_fence_cancels_the_switchover(world, command):
     assert {node.client().info()["role"] for node in world.east.nodes.values()} == {"slave"}
 
 
-def test_only_a_committed_fence_is_final(world):
+def test_a_failover_reuses_the_switchovers_epoch_only_if_the_switchover_was_committed(world):
     def failover_epoch():
         return region_plan(world.east.region("status")[1], "west", 300)["epoch"]
 

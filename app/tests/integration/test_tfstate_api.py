@@ -26,7 +26,7 @@ def basic(token):
 
 
 class Backend:
-    """A new key. Every status must be one that /openapi.json lists."""
+    """A client for the state under a new key. It asserts that /openapi.json lists each response's status."""
 
     def __init__(self, app):
         self.app, self.key = app, f"infra/{uuid.uuid4()}"
@@ -75,7 +75,7 @@ def test_every_step_can_be_repeated_and_is_audited(backend):
     assert list(dict.fromkeys(audited())) == ["lock", "write", "unlock", "read", "delete", "force_unlock"]
 
 
-def test_a_lock_alone_is_no_state_and_leaves_no_key(backend):
+def test_locking_creates_no_state_and_unlocking_leaves_no_key_behind(backend):
     assert backend("LOCK", lock("a")).status == 200
     assert backend("GET").status == 404
     assert backend("LOCK", lock("b")).json.items() >= json.loads(lock("a")).items()
@@ -83,7 +83,7 @@ def test_a_lock_alone_is_no_state_and_leaves_no_key(backend):
     assert backend.version() is None
 
 
-def test_a_former_holder_cannot_save(held):
+def test_a_former_lock_holder_cannot_save_the_state(held):
     assert held("UNLOCK").status == 200
     assert held("POST", state(6), "?ID=a").status == 409
     assert held("LOCK", lock("b")).status == held("POST", state(2), "?ID=b").status == 200
@@ -91,7 +91,7 @@ def test_a_former_holder_cannot_save(held):
     assert held("GET").body == state(2)
 
 
-def test_one_of_many_gets_the_lock(backend):
+def test_only_one_of_several_concurrent_clients_gets_the_lock(backend):
     with ThreadPoolExecutor(8) as pool:
         assert sorted(pool.map(lambda name: backend("LOCK", lock(name)).status, "abcdefgh")) == [200] + [423] * 7
 
@@ -154,7 +154,7 @@ def test_other_routes_take_no_basic_authentication(app):
     assert app.kv("GET", "k", token=None, headers=basic("boss")).status == 401
 
 
-def test_waiters_cannot_use_up_the_holders_rate_limit(held):
+def test_clients_waiting_for_the_lock_cannot_use_up_the_holders_rate_limit(held):
     wait_for("the limit", lambda: held("LOCK", lock("b"), token="slow").status == 429)
     assert held(*SAVE, token="slow").status == 200
 
@@ -165,7 +165,7 @@ def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
     assert backend("GET").body == large
 
 
-def test_near_the_limit_a_run_can_finish_but_none_can_start(backend):
+def test_a_state_near_the_size_limit_can_be_saved_and_unlocked_but_not_locked_again(backend):
     assert backend("POST", encrypted(750 * KIB)).status == backend("LOCK", lock("a")).status == 200
     assert backend("POST", encrypted(930 * KIB), "?ID=a").status == 200
     assert backend("POST", encrypted(MIB), "?ID=a").status == 413
@@ -188,7 +188,7 @@ def test_an_instance_without_the_backend_never_answers_404(shared, mode, setting
         assert (reply.status, reply.json["reason"]) == (400, reason)
 
 
-def test_no_404_without_a_key_or_a_quorum(cluster):
+def test_an_empty_key_or_a_lost_quorum_is_never_reported_as_404(cluster):
     backend = Backend(cluster.run("serve", "cp", **ON))
     assert {backend.app.request("GET", path).status for path in ("/v1/tfstate", "/v1/tfstate/")} == {400}
     for name in ("db_g2", "db_g3"):

@@ -38,7 +38,7 @@ class Server:
             try:
                 serve(self.context.wrap_socket(accepted, server_side=True))
             except OSError:
-                accepted.close()  # the test is about what the client sees
+                accepted.close()  # ignore server-side errors: the tests check the client
 
         self.threads.append(threading.Thread(target=accept, daemon=True))
         self.threads[-1].start()
@@ -71,7 +71,7 @@ def all_of(client: TlsSocket, size: int) -> bytes:
 
 
 def reset(connection: ssl.SSLSocket) -> None:
-    """Answers once, then breaks the connection as a killed host's kernel does."""
+    """Echo one message, then reset the connection (TCP RST) when the next one arrives."""
     connection.sendall(connection.recv(100))
     connection.recv(100)
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -112,7 +112,7 @@ def test_eof_reads_as_empty_with_or_without_close_notify(server: Server, announc
     client.close()
 
 
-def test_silence_is_a_timeout(server: Server) -> None:
+def test_a_read_from_a_silent_peer_times_out_and_the_connection_stays_usable(server: Server) -> None:
     client = server.connect(echo)
     client.settimeout(0.05)
     with pytest.raises(TimeoutError):
@@ -123,7 +123,7 @@ def test_silence_is_a_timeout(server: Server) -> None:
     client.close()
 
 
-def test_one_broken_connection_leaves_the_others_of_its_thread_alone(server: Server) -> None:
+def test_a_broken_connection_does_not_affect_other_connections_in_the_same_thread(server: Server) -> None:
     sound, broken = server.connect(echo), server.connect(reset)
     broken.sendall(b"x")
     assert broken.recv(10) == b"x"

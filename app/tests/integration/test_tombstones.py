@@ -27,7 +27,7 @@ def up(node: Any) -> bool:
 
 
 def store(cluster: Cluster, name: str, key: str, tag: str, vouched: str = "") -> list[bytes]:
-    """Simulate a long-delayed store, and return the node's reply for that register."""
+    """Send the node a CP write with an old tag, as if it had been delayed. Return the node's reply for that key."""
     source = scripts.CP_STORE.source.decode()
     keys = ["holdfast:guard", "holdfast:cp", f"cp:{key}"]
     args = [*guard(cluster, name).expectation(), tag, "v", "from the past", vouched]
@@ -39,7 +39,7 @@ def collected(replicators: list[App]) -> float:
     return sum(r.metric('tombstones_collected_total{mode="cp"}') for r in replicators)
 
 
-def test_deleted_keys_leave_all_nodes_and_an_old_store_does_not_bring_them_back(cluster: Cluster) -> None:
+def test_deleted_keys_are_collected_on_all_nodes_and_a_delayed_write_does_not_resurrect_them(cluster: Cluster) -> None:
     app, replicators = start(cluster)
     app.write("keep", "this")
     before = [app.write(f"gone{i}", "value").json["version"] for i in range(40)]
@@ -79,10 +79,12 @@ def test_collection_pauses_while_a_node_is_down_and_then_resumes(cluster: Cluste
     assert app.read("second").code == "not_found"
 
 
-def test_a_value_below_the_floor_is_readable_while_one_of_its_holders_is_down(cluster: Cluster) -> None:
+def test_a_value_older_than_the_collection_floor_is_readable_while_one_of_its_two_nodes_is_down(
+    cluster: Cluster,
+) -> None:
     app, _ = start(cluster)
     cluster.nodes["db_g3"].kill()
-    assert app.write("old", "value").status == 200  # db_g3 never hears of it
+    assert app.write("old", "value").status == 200  # db_g3 misses this write
     cluster.nodes["db_g3"].start()
     wait_for("db_g3 votes", lambda: app.write("later", "x").json.get("acks") and len(registers(cluster)) == 3)
     app.delete("later")
@@ -96,7 +98,7 @@ def test_a_value_below_the_floor_is_readable_while_one_of_its_holders_is_down(cl
     assert cluster.nodes["db_g3"].client().hget("cp:old", "v") == b"value"
 
 
-def test_a_lock_that_was_left_behind_is_taken_over(cluster: Cluster) -> None:
+def test_the_collector_takes_over_a_dead_collectors_lock(cluster: Cluster) -> None:
     app, _ = start(cluster)
     app.write("key", "x")
     for node in cluster.nodes.values():
@@ -105,7 +107,7 @@ def test_a_lock_that_was_left_behind_is_taken_over(cluster: Cluster) -> None:
     wait_for("collected despite the lock", lambda: set(registers(cluster).values()) == {0})
 
 
-def test_a_healed_node_gets_the_floor_and_an_old_disk_brings_nothing_back(cluster: Cluster) -> None:
+def test_repair_restores_the_collection_floor_and_drops_deleted_keys_from_an_old_disk(cluster: Cluster) -> None:
     app, replicators = start(cluster)
     version = app.write("key", "x").json["version"]
     app.delete("key")
@@ -113,7 +115,8 @@ def test_a_healed_node_gets_the_floor_and_an_old_disk_brings_nothing_back(cluste
     for replicator in replicators:
         replicator.stop()
     client = cluster.nodes["db_g3"].client()
-    client.hset("cp:key", mapping={"t": version, "k": "v", "v": "x"})  # as a restored disk would
+    # Bring back the deleted key, as restoring an old disk would.
+    client.hset("cp:key", mapping={"t": version, "k": "v", "v": "x"})
     client.hdel("holdfast:cp", "floor")
     arguments = [loaded(), "-m", "holdfast", "repair", "db_g3", "--suspect"]
     done = subprocess.run(arguments, env=cluster.env("cp"), capture_output=True, text=True, timeout=60)

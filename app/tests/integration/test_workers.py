@@ -1,4 +1,4 @@
-"""The server itself: several workers, their metrics, connections that are kept, pipelined, slow or idle."""
+"""The HTTP server: multiple workers and their metrics, and keep-alive, pipelined, slow and idle connections."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def exchange(app: App, sent: bytes, answers: int = 1) -> tuple[bytes, socket.soc
     return got, connection
 
 
-def test_metrics_add_up_over_all_workers_and_survive_one(cluster: Cluster) -> None:
+def test_metrics_are_summed_over_all_workers_and_survive_a_workers_death(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap", WORKERS="2")
     wait_for("two workers", lambda: len(workers(app)) == 2)
     wait_for("ready", app.ready)
@@ -131,7 +131,7 @@ def test_a_worker_out_of_descriptors_accepts_again_once_clients_leave(app: App) 
             for _ in range(20):
                 clients.enter_context(socket.create_connection(("127.0.0.1", app.port)))
             wait_for("accept fails", lambda: any(entry["event"] == "ACCEPT_FAILED" for entry in app.entries()))
-        for _ in range(20):  # more than the limit allows, if one were left open
+        for _ in range(20):  # enough requests to hit the limit again if each leaked a descriptor
             assert app.read("k").status == 200
     finally:
         resource.prlimit(worker, resource.RLIMIT_NOFILE, limits)
@@ -156,7 +156,7 @@ def test_a_fragmented_body_is_stored_only_when_complete(app: App) -> None:
 
 
 def test_idle_connections_do_not_delay_shutdown(shared: Cluster) -> None:
-    app = shared.run("serve", "cp", NETWORK_TIMEOUT_SEC="20")  # which makes the graceful timeout at least 25 s
+    app = shared.run("serve", "cp", NETWORK_TIMEOUT_SEC="20")  # this raises the graceful timeout to at least 25 s
     _got, idle = exchange(app, READ.replace(b"/read/k", b"/read/none"))
     with idle:
         app.process.terminate()
@@ -189,7 +189,7 @@ def test_no_audit_line_is_lost_on_sigterm(shared: Cluster) -> None:
     assert len({e["key"] for e in lines}) >= answered
 
 
-#: The deadlines of a connection are 30 and 75 s; shortened here, in a process of its own.
+#: Runs the server with its request and keep-alive timeouts shortened from 30 s and 75 s.
 _SHORT_TIMES = """
 import os
 from holdfast import settings

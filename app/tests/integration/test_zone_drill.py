@@ -21,7 +21,8 @@ from holdfast.probe.records import encode, stamp
 
 ROUND_TRIPS = {"ab": 0.04, "ac": 0.06, "bc": 0.08}
 NODES = {"a": "db_g1", "b": "db_g2", "c": "db_g3"}
-#: A delay that acts as a partition. `cut` polls, which gets costly with the lost zone's many connections.
+#: A delay long enough to act as a partition. The proxy's `cut` setting polls for each connection, which costs too much
+#: CPU with the lost zone's many connections.
 NEVER = 3600
 Lines = list[dict[str, Any]]
 
@@ -34,7 +35,10 @@ def begin_fault(drill: LiveDrill) -> None:
 
 
 def lose_zone_a(place: Path, clusters: dict[str, Cluster], modes: tuple[str, ...]) -> LiveDrill:
-    """Zone a goes silent, which leaves the slowest link. ``clusters``: the nodes that each zone uses."""
+    """Run a drill that cuts off zone a, leaving b and c, the zones furthest apart.
+
+    ``clusters`` maps each zone to the cluster whose nodes it uses.
+    """
     proxies, targets, cut = Proxies(), [], []
     try:
         for zone, cluster in clusters.items():
@@ -57,7 +61,7 @@ def lose_zone_a(place: Path, clusters: dict[str, Cluster], modes: tuple[str, ...
             begin_fault(drill)
             for path in cut:
                 path.delay = NEVER if path.delay else 0
-            if "ap" in modes:  # writes that no other zone gets
+            if "ap" in modes:  # let zone a acknowledge AP writes that it cannot replicate
                 drill.wait_for_writes("a-ap", 3)
             for path in cut:
                 path.delay = NEVER
@@ -70,7 +74,7 @@ def lose_zone_a(place: Path, clusters: dict[str, Cluster], modes: tuple[str, ...
 
 @pytest.fixture(scope="module")
 def drilled(shared: Cluster, tmp_path_factory: pytest.TempPathFactory) -> LiveDrill:
-    """The smallest drill: two CP instances without delay, of which one stops."""
+    """A finished minimal drill: two CP instances run without network delay, and zone a's is stopped."""
     place = tmp_path_factory.mktemp("drill")
     apps = {zone: shared.run("serve", "cp", NODES[zone], DATA_FORMAT="2", NETWORK_TIMEOUT_SEC="3") for zone in "ac"}
     wait_for("ready", lambda: all(app.ready() for app in apps.values()))
@@ -94,7 +98,7 @@ def test_the_lost_zones_writes_are_read_back_through_the_others(drilled: LiveDri
 
 
 @pytest.mark.long
-def test_across_distance_cp_loses_nothing_and_lost_ap_writes_are_counted(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_drill_of_distant_zones_loses_no_cp_write_and_counts_lost_ap_writes(cluster: Cluster, tmp_path: Path) -> None:
     drilled = lose_zone_a(tmp_path, dict.fromkeys(NODES, cluster), ("cp", "ap"))
     code, record = drilled.report()
     assert code == 0, record["reasons"]
@@ -165,5 +169,5 @@ def test_control_a_zone_with_a_quorum_of_its_own_is_caught(shared: Cluster, clus
 
 
 @pytest.mark.parametrize("option", ["--lost-zone=a", "--lost-zone=b", "--fallback=cp=http://127.0.0.1:1"])
-def test_a_lost_zone_needs_a_target_and_a_survivor(tmp_path: Path, option: str) -> None:
+def test_the_probe_requires_targets_in_both_the_lost_zone_and_a_surviving_zone(tmp_path: Path, option: str) -> None:
     assert main(["probe", "run", "--target=a=http://127.0.0.1:1", "--duration=1", f"--out={tmp_path}/log", option]) == 2

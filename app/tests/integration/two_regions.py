@@ -59,8 +59,11 @@ class Region(Cluster):
 
 
 class Regions:
-    """``cables``: from each node of east to its primary; ``to_west``, ``to_east``: from processes to the other
-    region."""
+    """An active region (west) and its standby (east), connected through proxies that tests can cut.
+
+    ``cables`` carry replication between each east node and its primary. ``to_west`` and ``to_east`` connect each
+    region's holdfast processes to the other region's nodes.
+    """
 
     def __init__(self, root: Path) -> None:
         self.proxies = Proxies()
@@ -110,7 +113,7 @@ class Regions:
             cable.cut = cut
 
     def detach(self) -> None:
-        """REPLICAOF NO ONE on all nodes of east; a restart must not make them replicas again."""
+        """Run REPLICAOF NO ONE on east's nodes, and change their configuration so that a restart does not undo it."""
         for node in self.east.nodes.values():
             node.client().execute_command("REPLICAOF", "NO", "ONE")
             node.extra = list(FAST)

@@ -23,7 +23,7 @@ class Witnessed(Regions):
         self.witness = Node("witness", root / "witness")
         self.to_witness = {region.name: self.proxies.path(self.witness.port) for region in (self.west, self.east)}
         for region, other in ((self.west, "east"), (self.east, "west")):
-            # By name, because a witness at the address of a node is refused.
+            # Use "localhost", because arming refuses a witness that has the same address as a node (127.0.0.1).
             region.settings = {"WITNESS": f"localhost:{self.to_witness[region.name].port}", "PEER_REGION": other}
             region.settings |= {"DATA_FORMAT": "2", "ZONE": "shared"}
 
@@ -31,7 +31,7 @@ class Witnessed(Regions):
         self.start_witness()
         super().start()
         for node in self.east.nodes.values():
-            node.client().config_set("replica-serve-stale-data", "yes")  # as the role redis_node has it
+            node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node configures it
         assert self.auto("off", "--if-new")[1]["changed"]
         self.west.run("replicate", "ap")
         self.active_agent = self.agent(self.west, *NAMES)
@@ -55,7 +55,7 @@ class Witnessed(Regions):
         return region.run("agent", local=nodes[0], LOCAL_NODES=",".join(nodes), REDIS_USERNAME="tester", **host)
 
     def set_rpo(self, seconds: int, *hosts: tuple[str, ...]) -> None:
-        """Replace the standby's agents with one for each host's nodes."""
+        """Restart the standby's agents with this RPO limit. Each of ``hosts`` lists the nodes of one agent."""
         for agent in self.agents:
             agent.stop()
         self.east.settings["FAILOVER_RPO_SEC"] = str(seconds)
@@ -73,7 +73,7 @@ class Witnessed(Regions):
         return (self.witness.client().hget("holdfast:witness", field) or b"").decode()
 
     def switches(self) -> list[str]:
-        """The failover switches of west's nodes, ignoring any that were written under an earlier incarnation."""
+        """The automatic failover switch (on or off) in each west guard, unless it is from an earlier incarnation."""
         guards = [self.west.guard(name) for name in NAMES]
         return [g["failover"].split()[0] for g in guards if g.get("failover", "").endswith(g["incarnation"])]
 
@@ -89,7 +89,7 @@ class Witnessed(Regions):
 
 
 def running(root: Path):
-    """The body of a fixture."""
+    """Start both regions and the witness, yield them, and stop them. Fixtures use this with ``yield from``."""
     made = Witnessed(root)
     try:
         made.start()

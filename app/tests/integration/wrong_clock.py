@@ -7,12 +7,12 @@ import re
 import socket
 import threading
 
-#: A bulk string that is a time in ms since the epoch and nothing else, as the scripts answer it.
+#: Matches a RESP bulk string that holds only a Unix time in milliseconds, which is how the Lua scripts return times.
 _CLOCK = re.compile(rb"\$13\r\n(1\d{12})\r\n")
 
 
 class WrongClock:
-    """Forwards ``port`` (its own) to the node's. ``ahead_ms`` may be changed at any time."""
+    """A proxy on ``port`` that makes a node's clock appear ``ahead_ms`` ahead. The offset may change at any time."""
 
     def __init__(self, node_port: int, ahead_ms: int = 0) -> None:
         self.ahead_ms, self._node_port = ahead_ms, node_port

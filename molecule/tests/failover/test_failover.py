@@ -16,7 +16,7 @@ from measured import hosts_first
 from programs import succeeded
 from regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
 
-#: All hosts may share two cores. At higher rates the drill would measure CPU saturation.
+#: Drill options with a low request rate. All hosts may share two cores, so at higher rates the drill would measure CPU saturation.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 EAST = (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3"))
 
@@ -60,7 +60,7 @@ def test_failover_fires_the_region_alert_and_no_unrelated_alerts(failed_over):
     assert {alert.split()[0] for alert in fired} <= fault_alerts | load_alerts, fired
 
 
-def test_a_stale_checkout_was_only_a_warning(failed_over):
+def test_a_stale_checkout_causes_a_warning_but_does_not_block_the_failover(failed_over):
     """The colleague's repository lacks the commit that deployed the lab."""
     assert "this checkout is stale" in failed_over[0].stdout
 

@@ -1,8 +1,10 @@
-"""Moves lab hosts into private networks behind 1:1 NAT, as a cloud provider runs them.
+"""Moves lab hosts into private networks behind 1:1 NAT, as at a cloud provider.
 
-Each network has a router, which is a spare lab host. It takes over its hosts' lab addresses as their public ones, does not hairpin, and
-filters all their inbound traffic as security groups do. Private addresses are the unused upper half of the lab's own range, so no packet
-for one leaves the lab's bridge. Everything is inside the containers' network namespaces, and goes with them.
+A spare lab host is the router of each network. It takes over the hosts' lab addresses, which become their public addresses, and filters
+inbound traffic like a security group. There is no hairpin NAT: hosts cannot reach their own network's public addresses.
+
+Private addresses come from the unused upper half of the lab's range, so packets for them never leave the lab's bridge. All configuration is
+inside the containers' network namespaces, and disappears with the containers.
 """
 
 import os
@@ -11,7 +13,7 @@ from dataclasses import dataclass
 
 from clients import ROOT
 
-#: Router -> host -> last byte of its private address. Both networks have .141.
+#: Router -> host -> last byte of the host's private address. Both networks use .141, to test overlapping addresses.
 NETWORKS = {"lab-ops1": {"lab-a1": 141, "lab-b1": 142, "lab-c1": 143}, "lab-e1": {"lab-dr1": 141}}
 PATH = ":".join([*map(str, (ROOT / ".venv/debian").glob("nftables/usr/sbin")), os.environ["PATH"], "/usr/sbin", "/sbin"])
 RULES = """
@@ -33,7 +35,7 @@ table ip cloud {{
 
 @dataclass
 class Cloud:
-    """`pids` and `public`: a process and the lab address of each host and router."""
+    """The simulated cloud networks. For each host and router, `pids` has its container's process ID and `public` its lab address."""
 
     pids: dict[str, int]
     public: dict[str, str]
@@ -71,7 +73,7 @@ class Cloud:
                     f"""ip address flush dev eth0; ip link set eth0 down; ip address add {private}/32 dev cloud0; ip link set cloud0 up
                     ip route add {self.gateway} dev cloud0; ip route replace default via {self.gateway}""",
                 )
-                # This machine still has the host's own MAC address for the public address.
+                # The public address has moved to the router, so flush this machine's stale ARP entry for it.
                 subprocess.run(["ip", "neighbour", "flush", "to", self.public[name]], env=os.environ | {"PATH": PATH}, check=True)
         self.filter("accept")
 
@@ -81,7 +83,7 @@ class Cloud:
             self._load(router, rules)
 
     def allow(self, printed: str, first: str = "") -> None:
-        """Allow exactly what `holdfast-deploy ports` printed, unless the rule `first` drops it."""
+        """Allow only the traffic that `holdfast-deploy ports` printed. `first` is an extra nftables rule that takes precedence."""
         rows = [row for row in map(str.split, printed.splitlines()) if len(row) == 5 and row[1] in ("tcp", "udp")]
         assert {row[0] for row in rows} == set(self.private), printed
         for router, hosts in NETWORKS.items():

@@ -69,7 +69,7 @@ class Operator(Deployer):
 
     @contextmanager
     def overrides(self, variables: dict[str, dict[str, str]]):
-        """Host variables, for the duration of the block."""
+        """Set these host variables for the duration of the block."""
         directory = self.file.with_name("host_vars")
         directory.mkdir(exist_ok=True)
         for name, given in variables.items():
@@ -80,7 +80,7 @@ class Operator(Deployer):
             shutil.rmtree(directory)
 
     def runs(self, runbook: str, *variables: str) -> tuple[str, dict]:
-        """Output and record of a runbook that passed."""
+        """Run a runbook that must pass, and return its output and record."""
         command = [self.deploy, "run", runbook, "-i", "mine", "-e", " ".join(["reason='a test of the lab'", *variables])]
         with hosts_first():
             done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.process_options)
@@ -153,7 +153,7 @@ def test_verify_and_health_pass_and_site_is_idempotent(user):
 
 
 def test_both_name_servers_see_every_edge_of_the_active_region(user):
-    """With no edge up, gdnsd would answer with all of them too, so read its health states."""
+    """Reads the health state files, because a DNS answer proves nothing: gdnsd also returns every edge when all of them are down."""
     expected = {f"{user.cloud.public[name]} => {'UP' if name in EAST else 'DOWN'}" for name in PLACES}
     for name in user.watchers:
         assert set(user.host(name).check_output("cat /run/holdfast-dns/cp").splitlines()) == expected, name

@@ -1,6 +1,6 @@
 """Three empty servers are deployed from a one-file inventory, get a standby, and one moves to another address.
 
-Holdfast is installed by pip, logs in as root, and has a provider's names for regions and zones.
+Holdfast is installed with pip and logs in as root. Regions and zones are named as a cloud provider would name them.
 Each test continues from the one before. The lab's hosts are recreated for them, and removed afterwards.
 """
 

@@ -32,7 +32,8 @@ from history import History
 from servers import Sshd, new_key
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
-#: Inventory name -> the machine whose address it gets. The first is the operations host, so the registry moves too.
+#: The hosts that change address: inventory name -> the lab machine whose address it gets. lab-a1 is this deployment's operations host, so
+#: the registry moves too.
 MOVED = {"lab-a1": "lab-ops1", "lab-c1": "lab-e1"}
 REASON = "reason='a test of the lab'"
 RTO_SECONDS, RPO_SECONDS = 900, 300
@@ -41,12 +42,12 @@ NODES = ("db_g1", "db_g2", "db_g3")
 
 
 class Survivor(Deployer):
-    """Keeps only what outlives the disaster: the kit, and the clients' token and CA certificate."""
+    """An operator who keeps only what survives the disaster: the recovery kit, and the clients' token and CA certificate."""
 
     def __init__(self) -> None:
         (PLACE / "control").mkdir(parents=True, exist_ok=True)
         super().__init__(PLACE / "control")
-        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
+        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic is installed there
         self.ca_file, self.data["token_files"] = str(PLACE / "ca.pem"), {"write": str(PLACE / "write")}
 
     @property
@@ -57,7 +58,7 @@ class Survivor(Deployer):
         subprocess.run(["docker", "rm", "--force", "--volumes", *self.hosts], check=True, capture_output=True)
 
     def starts_from_nothing(self) -> None:
-        """Empty servers that accept a new key, and a home directory with only that key and Holdfast."""
+        """Recreate the servers empty, with a new SSH key. Reset the home directory to only that key and a new Holdfast installation."""
         self.loses_every_host()
         shutil.rmtree(self.place)
         self.home.mkdir(parents=True)
@@ -137,7 +138,7 @@ def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user, link):
 
 
 def test_everything_is_destroyed_while_a_client_writes(user):
-    """Only the timers take backups."""
+    """The test triggers no backup itself, so the data loss depends on the real backup schedule."""
     stored, client, acknowledged = Stored(user, "before"), user.client(), []
     stored.write()
     started = time.time()
@@ -163,7 +164,7 @@ def test_the_repository_gets_three_days_of_earlier_backups():
     remember("files", stored_files())
 
 
-def test_bad_input_and_a_plain_site_are_refused(user):
+def test_wrong_passwords_an_empty_repository_and_running_site_instead_of_recover_are_refused(user):
     user.starts_from_nothing()
     kit = (PLACE / "kit.ini").read_text()
     for field in ("vault_password", "repository_password"):

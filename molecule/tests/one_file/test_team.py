@@ -23,7 +23,7 @@ from stored import Stored
 PLACE = paths.STATE / "team"
 ORIGIN, BENS_KEY = PLACE / "origin.git", PLACE / "bens-key"
 PASSWORD = ".holdfast-vault-password"
-#: Another path than Anna's, which the hosts must not depend on.
+#: The path of Ben's inventory clone. It differs from Anna's, to show that nothing on the hosts depends on the path.
 CLONE = "work/kv"
 
 
@@ -52,7 +52,7 @@ def anna():
         anna.install()
         anna.init_inventory()
         anna.add_standby()
-        # ssh expands the variable. It would otherwise find the real home directory.
+        # Use ${HOME}, which ssh expands from the environment. By default, ssh would use the real user's home directory.
         anna.set_variables("personal", ansible_ssh_common_args="-o UserKnownHostsFile=${HOME}/known_hosts -o IdentitiesOnly=yes")
     return anna
 
@@ -72,12 +72,12 @@ def ben(anna):
     return ben
 
 
-def test_anna_deploys(anna):
+def test_the_first_operator_deploys_and_keeps_no_ca_in_her_state_directory(anna):
     assert "18 reads ok" in anna.run_cli(*SITE)
     assert not (anna.state_directory / "pki").exists()
 
 
-def test_anna_adds_ben_and_pushes(anna):
+def test_a_second_operator_gets_ssh_access_and_the_pushed_inventory_has_no_plaintext_secrets(anna):
     inventory = anna.file.parent
     if not BENS_KEY.exists():
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", BENS_KEY], check=True)

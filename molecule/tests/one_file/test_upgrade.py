@@ -1,4 +1,4 @@
-"""Each release deploys as its manual said, with a vault and a state directory. It is upgraded to this tree under load, then downgraded."""
+"""Deploys each earlier release as its own manual describes, upgrades it to this checkout under load, and downgrades it again."""
 
 import re
 import shutil
@@ -21,7 +21,7 @@ REASON = "reason='a test of the upgrade'"
 
 
 class Checkout(Deployer):
-    """f06a5c5 ran from a checkout, on an edited copy of its example inventory."""
+    """An operator of release f06a5c5, which ran from a checkout, with an edited copy of its example inventory."""
 
     watchers = ("lab-ops1", "lab-dr1")
 
@@ -81,7 +81,7 @@ class Checkout(Deployer):
 
 
 class Installed(Deployer):
-    """78c018f was installed with pip, and had `init`."""
+    """An operator of release 78c018f, which was installed with pip and created its inventory with `init`."""
 
     def deploys_the_release(self) -> None:
         self.install("78c018f")
@@ -129,7 +129,7 @@ def test_upgrade_fails_no_request_and_data_survives_a_downgrade(user, tmp_path):
     assert UNCHANGED.search(user.run_cli(*SITE))
     user.run_cli("health", "-i", "mine")
 
-    user.downgrades()  # not measured: the releases close an edge's ports while they replace it
+    user.downgrades()  # without load, because the old releases close an edge's ports while they replace it
     wait_until_ready(user)
     assert before.missing() == []
     assert after.missing() == [], "the release reads what this tree stored"

@@ -16,7 +16,7 @@ from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
-#: Four cover both faults in both directions. Up to twelve give a range to publish.
+#: The number of timed drills. Four cover both faults in both directions. Run up to twelve to get a range of RTOs for the docs.
 DRILLS = int(os.environ.get("AUTO_DRILLS", "4"))
 
 
@@ -26,7 +26,7 @@ def auto(lab, region: str, switch: str = "status") -> dict:
 
 
 def arm(lab) -> tuple[str, str]:
-    """Returns the active region and the standby."""
+    """Arm automatic failover, and return the names of the active region and the standby."""
     regions = ("east", "west") if region_status(lab, "lab-a1")["serving_epoch"] else ("west", "east")
     end = time.monotonic() + 90
     while (status := auto(lab, regions[0], "on")).get("state") != "armed":
@@ -41,7 +41,7 @@ def follow(lab, region: str) -> None:
     assert done.returncode == 0, done.stdout[-4000:]
 
 
-# The direction alternates, so a round needs dr_follow instead of a failback. Each direction gets both faults.
+# The drills alternate direction, so dr_follow is enough between them and no failback is needed. Each direction gets both faults.
 @pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1)))
 def test_timed_drill_fails_over_within_the_target(lab, number, fault):
     active, standby = arm(lab)
@@ -75,7 +75,7 @@ def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path)
                 host.run("nft delete table inet cut")
         print(f"one-way partition: down for {max(one.downtime(since) for one in applications):.1f} s")
         assert not [write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)]
-    run = reported_runs(tmp_path)[-1]  # before dr_follow, which collects the record too
+    run = reported_runs(tmp_path)[-1]  # check before dr_follow runs, to show that the report fetches the record by itself
     follow(lab, active)
     assert run["kind"] == "incident" and run["operator"].startswith(f"automatic@{standby}"), run
 
@@ -128,7 +128,7 @@ def test_maintenance_runbook_causes_no_failover(lab, name, arguments):
         rotations.runbook(name, **arguments)
 
 
-# After the maintenance runbooks, because it leaves a running version that the inventory does not describe.
+# This test must follow the maintenance runbooks, because it leaves a running version that the inventory does not describe.
 def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})

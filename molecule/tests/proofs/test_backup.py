@@ -104,7 +104,7 @@ def test_the_timer_makes_backups_by_itself(lab, ops, backed_up):
         time.sleep(5)
 
 
-def test_a_host_can_neither_delete_nor_overwrite(lab, ops, backed_up):
+def test_a_host_can_neither_delete_nor_overwrite_backups(lab, ops, backed_up):
     host, before = lab.host("lab-a1"), snapshots(ops, "lab-a1")
     pack = ops.check_output(f"cd {REPOSITORIES}/lab-a1/data && ls -d */* | head -1").split("/")[1]
     own = [f"lab-a1/data/{pack}", "lab-a1/config", f"lab-a1/snapshots/{before[0]}"]

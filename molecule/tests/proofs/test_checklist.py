@@ -1,4 +1,4 @@
-"""Runs the commands of docs/checklist.md and docs/exercises.md, and log forwarding. Each test needs only a lab with east active."""
+"""Runs the commands in docs/checklist.md and docs/exercises.md, and tests log forwarding. Each test needs only a lab with east active."""
 
 import json
 import re
@@ -66,7 +66,7 @@ def test_checklist_commands_succeed(lab, section):
     succeeded(follow(lab, section))
 
 
-def test_verify_has_the_named_checks_and_finds_a_vulnerability(lab, tmp_path):
+def test_verify_has_every_check_that_the_checklist_names_and_finds_a_vulnerability(lab, tmp_path):
     scanner, database = install_scanner(tmp_path), write_database(tmp_path, {"pyyaml": "5.2", "flask": "999"})
     (EVIDENCE / "verify.json").unlink(missing_ok=True)
     done = follow(lab, "verification", f" -e verify_scanner={scanner} -e verify_advisory_directory={database}")
@@ -84,7 +84,7 @@ def test_audit_names_the_writer(lab):
     assert any(line["version"] == version and line["actor"] for line in map(json.loads, done.stdout.splitlines()))
 
 
-def test_forwarding_alerts_catches_up_and_can_be_removed(lab, tmp_path):
+def test_log_forwarding_alerts_during_an_outage_then_catches_up_and_can_be_disabled(lab, tmp_path):
     host, alert = lab.host("lab-a1"), 'alertname="LogForwardingFails", instance="lab-a1"'  # pending is enough: firing takes five minutes
     (tmp_path / "ca.pem").write_text(host.check_output(f"{CERTIFICATE} | tee /run/syslog.pem"))
     settings = {"logs_forward_host": "127.0.0.1", "logs_forward_port": 16514, "logs_forward_ca_file": str(tmp_path / "ca.pem")}
@@ -95,7 +95,7 @@ def test_forwarding_alerts_catches_up_and_can_be_removed(lab, tmp_path):
         host.check_output("docker exec db_g1 redis-cli save")  # makes Redis log a line
         wait_for_alert(lab, alert, True)
         host.check_output("systemd-run --collect --unit=receiver sh -c %s", RECEIVER)
-        # Searched here: a search on the host would be logged by sudo, and find itself.
+        # Search the text locally: sudo would log a search on the host, and the search would then match its own log line.
         wanted = [version, "DB saved on disk", '"source": "systemd"']
         text = last_answer(90, lambda: host.run("cat /run/syslog.out").stdout, lambda text: all(word in text for word in wanted), pause=2)
         assert [word for word in wanted if word not in text] == [], host.run("journalctl -u holdfast-logs-forward -u receiver -n 20").stdout

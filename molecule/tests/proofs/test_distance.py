@@ -20,7 +20,8 @@ from holdfast_client import OutcomeUnknown
 from regions import assert_passed, runbook, set_delay, until
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
-#: The applications add 30 writes a second. On top of the default 100, the figures would measure two saturated cores.
+#: Drill options with a low request rate. The applications add 30 writes a second; together with the drill's default of 100, that would
+#: saturate two cores and distort the figures.
 DRILL = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 CONNECT = "import socket, sys, time; t = time.monotonic(); socket.create_connection((sys.argv[1], 5001), 5); print(time.monotonic() - t)"
@@ -32,7 +33,7 @@ def round_trip_ms(lab, to: str) -> float:
     return 1000 * statistics.median(seconds)
 
 
-def test_the_delay_is_real_and_can_be_removed(lab):
+def test_lab_delay_adds_latency_between_hosts_and_can_be_removed(lab):
     for regions, zones in ((100, 40), (0, 0)):
         set_delay(regions, zones)
         assert regions <= round_trip_ms(lab, "lab-dr1") < regions + 20
@@ -55,7 +56,7 @@ def wait_until_served(applications) -> None:
 
 
 def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float | None:
-    """When the region first serves a client that needs no DNS."""
+    """Poll the region by IP address, bypassing DNS. Return the time of its first acknowledged write, or None once `give_up` is set."""
     client, url = lab.client(), f"https://{lab.hosts[HOST[region]]['address']}:{PORTS[mode]}/v1/kv/opened"
     while not give_up.wait(0.25):
         with contextlib.suppress(OSError):
@@ -65,7 +66,10 @@ def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float
 
 
 def drill(lab, applications, name: str, to: str, follow_seconds: float, **options) -> tuple[dict, dict[str, list]]:
-    """Runs a drill that every application must follow in time. Returns its record, and each application's lost writes."""
+    """Run a drill, and assert that every application is served within `follow_seconds` after region `to` opens.
+
+    Return the drill's record and each application's lost writes.
+    """
     since, give_up = time.time(), threading.Event()
     with ThreadPoolExecutor() as pool:
         opened = {mode: pool.submit(opening_time, lab, to, mode, give_up) for mode in PORTS}
@@ -84,7 +88,7 @@ def drill(lab, applications, name: str, to: str, follow_seconds: float, **option
         print(f"RESULT   {one.name:<20} {figures}, {len(one.errors(since))} errors, {len(lost[one.name])} writes lost")
     assert max(late.values()) <= follow_seconds, late
     for one in applications:
-        if one.library is holdfast_client:  # it has one write in flight
+        if one.library is holdfast_client:  # only the one write in flight may fail
             assert [type(error) for error in one.errors(since)] in ([], [OutcomeUnknown]), one.errors(since)
     return record, lost
 
@@ -97,7 +101,7 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
     until(switch, 90, lambda: lab.host("lab-a1").run(switch).rc == 0)
     since = time.time()
 
-    # A library that has just resolved the name waits for each of the three silent addresses in turn.
+    # After a power loss, a library that has just resolved the name times out on each of east's three addresses in turn.
     follow_seconds = DNS_TTL_SECONDS + 2 + (3 * TIMEOUT_SECONDS if fault == "power" else 0)
     failover, lost = drill(lab, applications, "dr_failover", "west", follow_seconds, fault=fault, **by)
     if fault == "link":
@@ -118,7 +122,7 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
 
 
 def test_the_drill_fails_if_the_fenced_edges_keep_their_connections(lab):
-    """The negative control. West's edges are intact, so the switchover back passes."""
+    """Negative control: east's edges omit `Connection: close`. West's edges are unchanged, so the switchover back passes."""
     reload = "docker exec edge bash -c 'kill -USR2 1'"
     for name in lab.serving:
         lab.host(name).check_output(f"sed --in-place=.intact '/set-header Connection close/d' {EDGE_CONFIG} && {reload}")

@@ -55,7 +55,7 @@ def test_a_monitor_reads_every_host_and_every_container(lab, monitor):
         for start, metric in EXPECTED_METRICS.items()
         if name.startswith(start)
     ]
-    assert len(wanted) == 22 + 4 + 6, running  # instances of the service, edges, nodes
+    assert len(wanted) == 22 + 4 + 6, running  # app containers + edges + Redis nodes
     responses = scrape(lab, monitor, [("monitoring", host, 9101, path) for host, path, _ in wanted])
     wrong = {(host, path): responses[host, path] for host, path, metric in wanted if metric not in responses[host, path][1]}
     assert not wrong, str(wrong)[:2000]

@@ -61,7 +61,7 @@ def refused(lab, cut_off):
     return *runbook("dr_failback", to="east", confirm="east", replay="none"), state
 
 
-def test_a_name_server_that_would_refuse_stops_the_failback_in_preflight(lab, refused):
+def test_a_name_server_with_a_higher_epoch_stops_the_failback_in_preflight(lab, refused):
     done, record, state = refused
     output = " ".join(done.stdout.split())
     assert done.returncode != 0 and REFUSED in output, done.stdout[-4000:]
@@ -88,7 +88,7 @@ def test_failback_succeeds_with_the_suggested_dns_epoch(lab, refused):
 
 
 def test_dns_epoch_can_be_reset_to_the_regions_epoch(lab, refused):
-    """Follows the role's README. Without the reset, every later failover would need dns_failover_epoch."""
+    """Follows the README of role dns_failover. Without the reset, every later failover would need dns_failover_epoch."""
     epoch = region_status(lab, "lab-a1")["epoch"]
     for name in NAME_SERVERS:
         lab.host(name).check_output("systemctl stop gdnsd")

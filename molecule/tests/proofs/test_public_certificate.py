@@ -1,4 +1,7 @@
-"""The lab's edges get a certificate from pebble, which runs on this machine and checks the challenge at the first name server."""
+"""The lab's edges get a certificate from pebble, a test ACME server.
+
+It runs on this machine, and checks the DNS challenge at the first name server.
+"""
 
 import json
 import os

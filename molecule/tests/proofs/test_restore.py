@@ -55,7 +55,10 @@ class Writers:
         self.lab, self.all = lab, [Writer(lab, edge, mode) for edge in lab.edges for mode in ("cp", "ap")]
 
     def lost(self, unreplicated: tuple[float, float] = (0, 0)) -> list[tuple[str, str]]:
-        """Acknowledged writes that another edge lacks, except zone a's AP writes in the time range `unreplicated`, which only it had."""
+        """Return the acknowledged writes that cannot be read through another edge.
+
+        Ignores zone a's AP writes in the time range `unreplicated`, because only the lost node had them.
+        """
         missing, client = [], self.lab.client()
         for writer in self.all:
             [other, *_] = [edge for edge in self.lab.edges if edge["zone"] != writer.edge["zone"]]
@@ -123,7 +126,7 @@ def backed_up(lab):
 
 @pytest.fixture
 def host(lab, backed_up):
-    """The node's host. The data that restores saved on it is removed afterwards."""
+    """The host of the node to restore. Afterwards, removes the old data directories that restores set aside."""
     node_host = lab.host("lab-a1")
     yield node_host
     node_host.check_output(f"rm -rf {DATA}/db_g1.before-*")

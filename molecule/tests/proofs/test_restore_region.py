@@ -108,7 +108,7 @@ def test_check_mode_changes_nothing(lab, restore_point):
     assert region_state(lab) == before
 
 
-def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, restore_point):
+def test_restore_key_previews_old_values_and_restores_them_as_ordinary_writes(lab, restore_point):
     key, to = restore_point
     done, record = runbook("restore_key", face="cp", key=key, to=to)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]

@@ -61,7 +61,7 @@ def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
     return before.keys() == after.keys() and "" not in after.values() and not set(before.values()) & set(after.values())
 
 
-def test_leaves_are_renewed(lab):
+def test_leaf_certificates_are_renewed_without_restarting_a_container(lab):
     before, since = all_serials(lab), started(lab)
     with load(lab), no_new_alerts(lab):
         runbook("rotate_certificates", renew="leaves", confirm="leaves")

@@ -95,7 +95,7 @@ def test_completed_stage_cannot_be_repeated(old):
     assert "stage=drop" in refused("rotate_secrets", stage="use", confirm="use")
 
 
-def test_old_secrets_are_refused(lab, old):
+def test_old_secrets_are_refused_after_the_drop_stage(lab, old):
     with load(lab), no_new_alerts(lab):
         output = runbook("rotate_secrets", stage="drop", confirm="drop")
     assert not [secret for secret in [*old.secrets.values(), *old.tokens.values(), old.current("app_secret_key")] if secret in output]

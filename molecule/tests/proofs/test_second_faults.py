@@ -1,6 +1,6 @@
 """Disaster runbooks while one more component of the surviving side, east, is broken. Needs a lab with a witness.
 
-Each dry run passes, or refuses with an argument or a command after which it passes. The lines that start with RESULT say which.
+Each dry run must pass, or refuse and suggest an argument or command that makes it pass. Output lines starting with RESULT say which.
 """
 
 import re
@@ -16,8 +16,8 @@ from regions import region_status, runbook, switch_to, until
 #: Faults go on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"
 INSTANCES = "app_cp_1 app_cp_2 app_ap_1 app_ap_2"
-#: Fills /etc/holdfast on a tmpfs, because the lab's hosts share one disk. Running containers keep their old mounts, so the fault "node"
-#: stands in for a node's own full disk.
+#: Simulates a full disk by mounting a full tmpfs on /etc/holdfast, because the lab's hosts share their real disk. Running containers keep
+#: their old mounts and are unaffected, so the "node" fault covers a node whose own disk is full.
 FILL = """set -e; mount -t tmpfs -o size=8m full /mnt; cp -a /etc/holdfast/. /mnt; cat /dev/zero > /mnt/filler || true
 mount --bind /mnt /etc/holdfast"""
 
@@ -53,9 +53,9 @@ FAULTS = {
     "witness": containers(OPERATIONS, "witness"),
     "operations_host": silent(OPERATIONS),
 }
-#: These take a node out, which only an operator may accept.
+#: Faults that take a node down. A runbook may refuse to continue until the operator excludes or restarts that node.
 LOSES_A_NODE = ("node", "docker", "disk", "host")
-#: None of these may stop a runbook, so they are tried together.
+#: Faults that must not stop any runbook, so they are all injected at once.
 HARMLESS = "instances replicator edge backup_watcher name_server monitor registry witness"
 each_fault = pytest.mark.parametrize("faults", [HARMLESS, "frozen_instance operations_host", *LOSES_A_NODE])
 
@@ -74,7 +74,7 @@ def broken(lab, faults):
 
 
 def passed(done):
-    """Ansible exits with 4 if a host was skipped."""
+    """Whether the runbook passed. Exit code 4 is allowed, because Ansible returns it when an unreachable host was skipped."""
     return done.returncode in (0, 4) and re.search("Verdict: +(dry run )?passed", done.stdout)
 
 
@@ -90,7 +90,7 @@ def gets_through(lab, faults, name, *options, **arguments):
         else:
             advice = "docker start db_g1"
             assert advice in output, done.stdout[-3000:]
-            if faults == "host":  # no command makes a quorum of one node
+            if faults == "host":  # with this host down and another node being restored, no command can provide a quorum
                 return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
             lab.host(FIRST).check_output(advice)
             until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))
@@ -116,7 +116,7 @@ def test_health_and_restores_work_despite_a_second_fault(lab, restore_point, fau
         report = play("playbooks/health.yml")
         assert report.returncode in (0, 2) and "east is active" in report.stdout, report.stdout
         gets_through(lab, faults, "restore_region", "--check", to=restore_point)
-        gets_through(lab, faults, "restore_key", to=restore_point, mode="cp", key="second-fault")  # only reads
+        gets_through(lab, faults, "restore_key", to=restore_point, mode="cp", key="second-fault")  # read-only, so it needs no --check
         gets_through(lab, faults, "restore_node", "--check", to="newest", host="lab-c1", node="db_g3")
 
 
@@ -151,7 +151,7 @@ def test_failover_dry_run_passes_despite_a_second_fault(lab, west_is_active, fau
 
 def test_failover_succeeds_despite_other_faults(lab, west_is_active):
     with broken(lab, faults := "docker monitor registry witness"):
-        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # its startup check keeps it down until names.yml has run
+        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # gdnsd misses the failover, so it cannot restart until names.yml has run
         lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
         gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
     succeeded(play("playbooks/names.yml"))

@@ -21,9 +21,9 @@ from programs import succeeded
 from regions import until
 from stored import Stored
 
-#: Inventories, data, backups, sessions and tokens made by this commit open in every later version.
+#: The first release. Every later version must accept its inventories, data, backups, sessions and tokens.
 RELEASED = "f06a5c5"
-WANTED = {"backup_wanted": True}  # off in that release's lab
+WANTED = {"backup_wanted": True}  # backups are disabled by default in that release's lab
 
 
 class Released(Lab):
@@ -86,7 +86,7 @@ class TestSwitch:
         assert done.returncode != 0 and hint in " ".join((done.stdout + done.stderr).split()), done.stdout[-4000:]
 
     def old_version(self, lab) -> str:
-        """Enters the released image into the history, as `deploy` would have done."""
+        """Add the first release's image to the version history, as `deploy` would have done. Return its version name."""
         history, image = yaml.safe_load(lab.lock.read_text()), (lab.state / "old_image").read_text()
         current, name = history["versions"]["vars"]["known"][0], image.split(":")[-1][:8] + "-000000"
         old = current | {"version": name, "images": current["images"] | {"app": image}, "sources": {}}
@@ -94,7 +94,7 @@ class TestSwitch:
         lab.lock.write_text(yaml.safe_dump(history))
         return name
 
-    def test_released_hosts_cannot_switch(self, lab):
+    def test_the_format_switch_is_refused_while_hosts_run_the_first_release(self, lab):
         wait_until_ready(lab)
         self.refused(lab, self.SWITCH, "app_replicate runs an older image", **self.ARGUMENTS)
         lab.client().post(f"{lab.edges[0]['cp']}/write/old", data="format 1", timeout=10).raise_for_status()

@@ -1,4 +1,4 @@
-"""A team gets a token for its prefix, moves its keys with the client's command line, and loses the token. Other clients notice nothing.
+"""A token limited to a prefix is added, used to import and export keys, and revoked. Other clients are not affected.
 
 Each test can be run again on the same lab.
 """
@@ -41,7 +41,7 @@ def test_the_token_works_only_below_its_prefix(lab, token, edge, mode):
     assert old_path.status_code == 403
 
 
-def test_import_and_export_through_the_edges(lab, token):
+def test_keys_can_be_imported_and_exported_through_the_edges(lab, token):
     def client(*words: str, stdin: str = "") -> str:
         env = {"HOLDFAST_URL": ",".join(edge["cp"] for edge in lab.edges), "HOLDFAST_TOKEN": token, "HOLDFAST_CA_FILE": lab.ca_file}
         command = [sys.executable, "-m", "holdfast_client", *words]

@@ -15,7 +15,7 @@ from watched import query
 
 BUILDS, LOCK, BEFORE = "lab-ops1", ROOT / ".lab/images.lock.yml", ROOT / ".lab/outdated-images.yml"
 IMAGES = ("app", "edge", "redis_node")
-#: As if Debian had updated OpenSSL since the build.
+#: Lowers the OpenSSL version in an image's package database, as if Debian had released an update since the build.
 OUTDATE = "sed -i '/^Package: libssl3t64/,/^Version:/s/^Version:.*/Version: 3.5.0-1/' /var/lib/dpkg/status"
 METRICS, STATE = "/var/lib/prometheus/node-exporter/holdfast_updates.prom", "/var/lib/holdfast/updates/state.json"
 

@@ -52,7 +52,7 @@ class Versions:
 
 @pytest.fixture
 def versions(lab):
-    """Redeploys the original version after the test."""
+    """Yield a `Versions` helper, and redeploy the original version after the test."""
     wait_until_ready(lab)
     helper = Versions(lab)
     [version] = helper.run()

@@ -20,7 +20,7 @@ from test_paging import Pager
 from watched import ACCESS, query
 
 LIFETIME, RENEW_BEFORE = 240, 150
-#: This machine reads the registry's certificate, also after a reboot.
+#: host_networks includes the admin network, so that this machine can read the registry's certificate even after that host reboots.
 SETTINGS = {"backup_aof_minutes": 2, "host_networks": "{{ host_addresses + firewall_admin_networks }}"}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
 #: STEADY hosts stay up. REBOOTED stays off until its certificates expire. LOST is the first monitor, which also distributes certificates,
@@ -91,7 +91,7 @@ def without_control_machine(lab) -> Iterator[None]:
 
 
 class NewConnections(threading.Thread):
-    """Writes over a new connection each time, because an open one outlives its certificate."""
+    """Writes over a new connection each time, because an open connection keeps working after its certificate expires."""
 
     def __init__(self, lab) -> None:
         super().__init__(daemon=True)

@@ -36,7 +36,7 @@ def ca_file(instance) -> Path:
 
 @pytest.fixture(scope="session")
 def host(instance):
-    """As root through Docker, which still works when a test blocks SSH."""
+    """A testinfra host that runs commands as root through `docker exec`, which still works when a test blocks SSH."""
     return testinfra.get_host(f"docker://{instance['instance_container']}")
 
 

@@ -9,7 +9,7 @@ import pytest
 from clients import play
 from measured import hosts_first
 
-#: The gate's tests in these files can overlap with the second run: they neither disrupt its hosts nor measure time.
+#: Test files that may run during the second site.yml run, except for tests marked long. They neither disrupt hosts nor measure time.
 SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
 
 
@@ -27,7 +27,7 @@ def second_run_begun(request):
     """Start site.yml in the background on one zone and the operations host, which together use every role."""
 
     def run() -> CompletedProcess[str]:
-        with hosts_first():  # or the service could time out in the concurrent tests
+        with hosts_first():  # without CPU priority, the service could time out in the concurrent tests
             return play("playbooks/site.yml", "--limit", "lab-c1,lab-ops1")
 
     wanted = any("second_run" in item.fixturenames for item in request.session.items)

@@ -19,7 +19,7 @@ NAMES = {
 }
 #: Commands that fail on a zone host are retried on these, the monitors and name servers.
 OTHERS = ("lab-ops1", "lab-dr1")
-#: Skipped: the lab runs no NTP daemon, may have no backup yet, and holds no runbook lock.
+#: Commands that match are skipped, because the lab runs no NTP daemon, may have no backup yet, and holds no runbook lock.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
 MISSING = r"not found|could not be found|no such|unknown|usage|unrecognized|invalid"
 TIMED_OUT = 124

@@ -28,7 +28,7 @@ def now() -> str:
 
 
 def since(started: str, found: list[dict]) -> list[dict]:
-    """Filter by timestamp rather than file position, because the log may have been rotated."""
+    """The entries logged since `started`. Uses timestamps rather than a file position, because the log may have been rotated."""
     return [entry for entry in found if datetime.fromisoformat(entry["ts"]) >= datetime.fromisoformat(started)]
 
 
@@ -97,7 +97,7 @@ def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
 
 
 @pytest.mark.first_is_enough
-def test_the_file_is_for_root_and_adm_and_survives_rotation_and_a_stopped_rsyslog(lab, serving_name):
+def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an_rsyslog_outage(lab, serving_name):
     host = lab.host(serving_name)
     file = host.file(FILE)
     assert (file.user, file.group, file.mode) == ("root", "adm", 0o640)

@@ -38,7 +38,10 @@ def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
 
 
 def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
-    """The edge forwards this path, so the service must not normalize it. Sent as raw bytes, because a client library would."""
+    """The edge forwards this path, so the service must not normalize it.
+
+    The test sends raw bytes, because a client library would normalize the path first.
+    """
     path = "/write/../metrics"
     host, port = edge[mode].removeprefix("https://").split(":")
     with lab.tls_context().wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host) as link:

@@ -29,7 +29,7 @@ def states(host) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def given(lab, tmp_path_factory):
-    """A zone whose edge has a custom certificate. The private CA's is restored afterwards."""
+    """Give one zone's edge a custom certificate, and yield its host name. Afterwards, restore the certificate from the private CA."""
     zone = lab.serving[0]
     custom = Given(tmp_path_factory.mktemp("given"), NAME)
     succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=custom.variables))

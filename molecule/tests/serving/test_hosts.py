@@ -32,7 +32,7 @@ def test_holdfast_command_works_on_every_zone_host(lab, serving_name):
 
 @pytest.mark.long
 def test_holdfast_command_works_with_all_app_instances_stopped(lab):
-    """tests/roles/app covers this with fake containers."""
+    """This test is slow. tests/roles/app has a quick equivalent with fake containers."""
     name = lab.serving[0]
     host = lab.host(name)
     names = host.check_output("docker ps --format '{{.Names}}' | grep -E '^app_[ca]p_'").split()

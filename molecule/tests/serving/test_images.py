@@ -57,7 +57,7 @@ def derived(lab):
 
 @pytest.fixture
 def check(tmp_path):
-    """Runs the role's check on an image of the operations host."""
+    """A function that runs the vulnerability check of role `images` on an image on the operations host."""
 
     def run(reference: str, **variables) -> subprocess.CompletedProcess:
         playbook = tmp_path / "check.yml"

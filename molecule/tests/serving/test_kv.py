@@ -12,7 +12,7 @@ def test_a_new_deployment_is_on_format_2(lab, edge, mode):
     assert lab.client(None).get(f"{edge[mode]}/health", timeout=5).json()["data_format"] == 2
 
 
-def test_binary_values_expiry_and_listing(lab, mode):
+def test_binary_values_expiry_and_listing_work_through_an_edge(lab, mode):
     client, prefix = kv_client(lab, lab.edges[0][mode]), f"kv-{uuid.uuid4()}/"
     version = client.put(f"{prefix}a/../b c", b"\xff\0", ttl=600)
     [entry] = client.list(prefix, values=True)
@@ -30,7 +30,7 @@ def test_a_counter_and_a_lock_are_shared_by_all_zones(lab):
         clients[-1].put(f"{key}/lock", "mine", if_absent=True)
 
 
-def test_client_tokens_have_the_limit_from_init_and_not_the_services_default(lab):
+def test_client_tokens_have_the_rate_limit_set_by_init_instead_of_the_service_default(lab):
     tokens = json.loads(lab.host("lab-a1").check_output("cat /etc/holdfast/app/secrets/api_tokens"))
     limits = {token["name"]: token["rate_limit"] for token in tokens}
     assert (limits["write"], limits["runbooks"]) == ("60000 per minute", "unlimited")

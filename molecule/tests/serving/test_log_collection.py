@@ -20,7 +20,10 @@ def collector(lab, name: str) -> str:
 
 
 def collected(lab, name: str, word: str) -> list[dict]:
-    """The host's collected entries that contain `word`. The search cannot match itself, because it goes into the monitor's own log."""
+    """The host's audit entries on its monitor that contain `word`.
+
+    The search cannot match its own sudo entry, because that goes into the monitor's log and not the host's.
+    """
     found = lab.host(collector(lab, name)).run("cat /var/log/holdfast/hosts/%s/*.jsonl | grep -F -- %s", name, word)
     return [json.loads(line) for line in found.stdout.splitlines()]
 
@@ -35,7 +38,7 @@ def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
         assert not collected(lab, name, version), "somebody else collects, so this test shows nothing"
     finally:
         monitor.check_output("systemctl start holdfast-logs-collect")
-    entry, *_ = wait_for(lambda: collected(lab, name, version))  # delivery is at least once
+    entry, *_ = wait_for(lambda: collected(lab, name, version))  # delivery is at least once, so there may be duplicates
     assert (entry["event"], entry["outcome"], entry["host"]) == ("CP_COMMIT", "success", name)
 
 

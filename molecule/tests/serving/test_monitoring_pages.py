@@ -31,7 +31,7 @@ def session(lab) -> requests.Session:
 
 
 def test_every_dashboard_query_returns_data(session, start):
-    """A new monitor takes a minute to probe the certificates, and a busy one longer."""
+    """Polls for up to five minutes, because a new monitor needs a minute or more to probe the certificates."""
     end = time.monotonic() + 300
     while True:
         responses = {query: session.get(urljoin(start, "/api/v1/query"), params={"query": query}).json() for query in QUERIES}

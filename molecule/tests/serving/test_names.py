@@ -17,7 +17,7 @@ DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
 TYPES = {"A": 1, "NS": 2, "SOA": 6, "TXT": 16, "AAAA": 28}
 REFUSED, NO_SUCH_NAME = 5, 3
-#: The gate tests the first name server, and the proofs the second.
+#: Runs a test against the first name server by default, and against the second only in the long tests.
 ONE_SERVER = pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
 
 
@@ -188,8 +188,8 @@ def test_dns_returns_all_edges_when_all_are_down(lab, addresses, east, stopped_w
 def moved(lab, addresses, tmp_path):
     """Yields the address and epoch of the standby's name server, for tests that repoint DNS.
 
-    Afterwards both servers' state files are rewritten, because no entry point can lower the epoch and later failovers continue from the
-    region's. The repointed server is restored first, or the other could not start.
+    Afterwards, both servers' state files are reset directly: later failovers need the DNS epoch to match the region epoch, and the role
+    cannot lower it. The repointed server is reset first, because the other cannot start while it is behind.
     """
     before = {name: dns_query(addresses[name], f"epoch.{DOMAIN}", "TXT")[1].pop() for name in reversed(SERVERS)}
     yield addresses["lab-dr1"], int(before["lab-dr1"].split(" ")[1])
@@ -202,7 +202,7 @@ def moved(lab, addresses, tmp_path):
 
 
 @pytest.mark.long
-def test_point_changes_the_records_and_refuses_a_stale_epoch(lab, addresses, moved, tmp_path):
+def test_repointing_dns_changes_the_records_and_refuses_a_stale_epoch(lab, addresses, moved, tmp_path):
     server, epoch = moved
     assert play(tmp_path, "verify", "lab-ops1").returncode == 0
     succeeded(play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1))
@@ -250,7 +250,7 @@ def test_stale_name_server_does_not_start_until_it_has_caught_up(lab, addresses,
     host.check_output("systemctl restart gdnsd")
 
 
-def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
+def test_name_servers_that_name_different_regions_at_the_same_epoch_are_refused(addresses, tmp_path):
     known = [{"server": addresses[name], "region": region, "epoch": 1000} for name, region in zip(SERVERS, ("east", "west"), strict=True)]
     refused = play(tmp_path, "main", "lab-dr1", dns_failover_known=known)
     assert refused.returncode == 2
@@ -260,7 +260,7 @@ def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
 
 @pytest.mark.long
 def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addresses, tmp_path):
-    """tests/roles/dns_failover covers this with a fake gdnsd."""
+    """This test is slow. tests/roles/dns_failover has a quick equivalent with a fake gdnsd."""
     host = lab.host("lab-dr1")
     before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     host.check_output("systemctl stop gdnsd")

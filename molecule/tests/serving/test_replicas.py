@@ -1,6 +1,7 @@
 """Scales each zone to three app instances per mode and back, under load.
 
-The gate has shorter equivalents: test_edges.py recreates an instance under load, and the failover scenario removes a surplus one.
+The default test run has shorter equivalents: test_edges.py recreates an instance under load, and the failover scenario removes a surplus
+one.
 """
 
 import pytest

@@ -41,7 +41,7 @@ def test_lab_command_on_a_lab_that_is_up_changes_nothing(lab):
 
 @pytest.mark.long
 def test_check_mode_works_and_finds_nothing_to_change(lab):
-    """One zone and the operations host together use every role."""
+    """Checks only one zone and the operations host, which together use every role."""
     done = play("playbooks/site.yml", "--check", "--diff", "--limit", "lab-c1,lab-ops1")
     assert done.returncode == 0, done.stdout[-4000:]
     assert re.findall(r"^lab-\S+ .*changed=(\d+)", done.stdout, re.MULTILINE) == ["0", "0"], done.stdout[-4000:]

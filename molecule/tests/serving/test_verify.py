@@ -8,14 +8,14 @@ from clients import ROOT, play, wait_until_ready
 
 REPORT = ROOT / ".lab" / "evidence" / "verify.json"
 ACCEPTED = {"The kernel records changes of rights and settings"}
-#: The lab has no alert receivers, heartbeat URL or vulnerability scanner.
+#: Checks that must warn, because the lab has no alert receivers, heartbeat URL or vulnerability scanner.
 NOT_SET_UP = {"Alerts are defined and delivered", "Health is watched from outside", "Python packages have no known vulnerability"}
-#: These depend on the lab's age.
+#: Checks that may pass or warn, depending on the lab's age.
 NOT_DUE = {"Backups are made and recent", "A restore was proven within a week", "A failover was proven within 90 days"}
 
 
 def verify() -> tuple[subprocess.CompletedProcess, dict[str, dict]]:
-    done = play("playbooks/verify.yml", variables={"verify_scanner": "/nonexistent"})  # an installed one would go online
+    done = play("playbooks/verify.yml", variables={"verify_scanner": "/nonexistent"})  # a real scanner would access the internet
     return done, {item["item"]: item for item in json.loads(REPORT.read_text())["items"]}
 
 
@@ -64,6 +64,6 @@ def test_checklist_reports_each_injected_fault(broken):
     assert "declared but closed: 5001, 5002" in seen[zone]
     assert list(items["Secrets are files of one user, shown nowhere"]["evidence"]) == [zone]
     assert list(items["The zone's edge is ready on both faces"]["evidence"]) == [zone]
-    # The check for rejected tokens is not asserted: the entries from the previous run are recent enough to pass it.
+    # The audit check for rejected tokens may still pass, on recent log entries from the previous run, so it is not asserted.
     logins = items["Logins and sudo reach the host's audit log"]
     assert list(logins["evidence"]) == [zone] and logins["verdict"] == "FAIL"

@@ -39,7 +39,7 @@ def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaire
     before = [client.done for client in clients]
     docker("kill", lost)
     time.sleep(OUTAGE_SECONDS)
-    end = time.monotonic() + 60  # a busy machine gets through fewer requests
+    end = time.monotonic() + 60  # allow a busy machine more time to reach MIN_REQUESTS
     while time.monotonic() < end and any(client.done - count <= MIN_REQUESTS for client, count in zip(clients, before, strict=True)):
         time.sleep(0.5)
     for client in clients:
@@ -74,7 +74,7 @@ def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
     done = subprocess.run([ROOT / "bin" / "lab"], cwd=ROOT, env=USERS_ENVIRONMENT, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout[-3000:]
     assert "18 reads ok" in done.stdout
-    # Before any read of the key, which would repair it.
+    # Check the node directly first, because a client's read would copy the key to it through read repair.
     assert lab.host(lost).check_output(f"docker exec db_g3 redis-cli --raw hget cp:{key} v") == value
     shown = subprocess.run([ROOT / "bin" / "lab", "status"], env=USERS_ENVIRONMENT, capture_output=True, text=True).stdout
     assert re.search(rf"^{lost} .* member$", shown, re.M), shown

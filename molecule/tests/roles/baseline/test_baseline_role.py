@@ -28,7 +28,7 @@ def test_root_cannot_log_in_even_with_an_authorized_key(host, ssh):
 
 
 def test_failed_logins_do_not_block_the_admin_network(ssh, tmp_path):
-    """By default OpenSSH penalizes the source address, which runbooks share."""
+    """By default, OpenSSH blocks an address after failed logins, which would also lock out runbooks run from that address."""
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "wrong"], check=True)
     for _ in range(7):
         assert "Permission denied" in ssh("admin", key=tmp_path / "wrong").stderr

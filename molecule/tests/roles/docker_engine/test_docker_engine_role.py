@@ -8,7 +8,7 @@ from programs import succeeded
 
 @pytest.fixture(scope="module")
 def image(host, address):
-    """Contains only sleep(1)."""
+    """Build a minimal image that contains only sleep(1), and return its name."""
     name = f"{address}:5000/sleep"
     host.check_output(f"tar -ch /bin/sleep $(ldd /bin/sleep | grep -o '/[^ ]*') | docker import - {name}")
     return name
@@ -22,7 +22,7 @@ def inspect(host, image):
     host.check_output(f"docker rm --force {container}")
 
 
-def test_engine_is_debians_and_starts_at_boot(host):
+def test_docker_is_installed_from_debians_package_and_starts_at_boot(host):
     assert host.package("docker.io").is_installed
     assert host.service("docker").is_running and host.service("docker").is_enabled
 

@@ -14,7 +14,7 @@ from regions import last_answer
 
 PORTS = {"cp": 5001, "ap": 5002}
 NAME = "kv.example.net"
-#: Answers 200 on every path, so any refusal is the edge's.
+#: The HAProxy configuration of a fake app. It answers 200 on every path, so any refusal must come from the edge.
 BACKEND = "frontend app\n  mode http\n  timeout client 5s\n  bind :8000\n  http-request return status 200"
 
 
@@ -57,14 +57,14 @@ def test_instances_share_the_load_and_the_cookie_pins_a_client(get, mode):
 @pytest.mark.usefixtures("get")
 @pytest.mark.parametrize("path", ["/metrics", "/circuit-breaker", "/%6detrics", "//metrics", "/./metrics"])
 def test_internal_pages_are_not_forwarded(address, ca_file, mode, path):
-    """With http.client, because requests would normalize the path."""
+    """Uses http.client, because the requests library would normalize the path."""
     with closing(HTTPSConnection(address, PORTS[mode], timeout=5, context=ssl.create_default_context(cafile=ca_file))) as connection:
         connection.request("GET", path)
         assert connection.getresponse().status == 404
 
 
 @pytest.mark.filterwarnings("ignore:ssl.TLSVersion:DeprecationWarning")
-def test_certificate_is_private_and_tls_1_2_is_the_minimum(address, ca_file, mode):
+def test_certificate_is_from_the_private_ca_and_tls_1_2_is_the_minimum(address, ca_file, mode):
     with pytest.raises(ssl.SSLCertVerificationError):
         handshake(address, PORTS[mode], address, ssl.create_default_context())
     context = ssl.create_default_context(cafile=ca_file)
@@ -93,7 +93,7 @@ def test_custom_certificate_is_served_renewed_and_removed(host, address, ca_file
     try:
         deploy(custom.certificate)
         assert (key_file.uid, key_file.mode) == (10003, 0o400)
-        for port in PORTS.values():  # other edges ask for the host's name
+        for port in PORTS.values():  # other edges connect with the host's name, and must still get the private CA's certificate
             handshake(address, port, "instance", ssl.create_default_context(cafile=ca_file))
         assert "changed=0" in succeeded(run_role(**custom.variables)).stdout
         renewed, key = custom.intermediate.issue([NAME])

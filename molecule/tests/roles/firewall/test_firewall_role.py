@@ -44,7 +44,7 @@ def test_each_source_reaches_only_its_ports(host, address, neighbour):
 
 
 def test_containers_and_loopback_are_closed_to_neighbours(host, neighbour):
-    """Docker alone admits a neighbour that routes to a container's address, or to a port published on 127.0.0.1."""
+    """Without the firewall, Docker lets a neighbouring machine reach a container's address, or a port published on 127.0.0.1."""
     targets = [(host.docker("echo").inspect()["NetworkSettings"]["IPAddress"], PUBLIC), ("127.0.0.1", LOOPBACK)]
     assert [neighbour(*target) for target in targets] == [False, False]
     host.check_output("nft delete table inet holdfast")

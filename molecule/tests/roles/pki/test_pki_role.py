@@ -9,7 +9,7 @@ OWNERS = {"app": 10001, "edge": 10003}
 
 
 def public_key(host, service: str) -> str:
-    """Asserts that the service's certificate belongs to its private key."""
+    """Return the service's public key, after asserting that its certificate matches its private key."""
     key = host.check_output(f"openssl pkey -pubout -in {TLS}/{service}/tls.key")
     assert host.check_output(f"openssl x509 -noout -pubkey -in {TLS}/{service}/tls.crt") == key
     return key

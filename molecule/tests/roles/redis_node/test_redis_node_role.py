@@ -30,7 +30,7 @@ def test_open_file_limit_covers_maxclients(host):
 
 @pytest.mark.parametrize("node", ["db_g1", "db_g2", "db_g3"])
 def test_node_starts_without_warnings(host, node):
-    """Except about vm.overcommit_memory, which is this machine's setting."""
+    """Ignores the warning about vm.overcommit_memory, which the container inherits from this machine's kernel."""
     log = host.check_output(f"docker logs {node} 2>&1 | grep -v overcommit_memory")
     assert "Ready to accept connections" in log
     assert "# WARNING" not in log.upper() and "You requested maxclients" not in log
