@@ -1,10 +1,10 @@
-# All edges share one key, so that one order serves them all and a new edge needs none.
+# All edges share one key, so that one certificate serves them all and a new edge needs no ACME order.
 - name: Create the edges' key and certificate request on the control machine
   delegate_to: localhost
   become: false
   when: not ansible_check_mode or acme_key_file is file
   block:
-    # Git does not preserve modes, so an existing key is left alone.
+    # Leave an existing key alone, including its file mode, which Git does not preserve.
     - name: Create the edges' key
       community.crypto.openssl_privatekey:
         path: "{{ acme_key_file }}"

@@ -6,7 +6,7 @@
   ansible.builtin.include_tasks: client.yml
   when: acme_orders_here | bool and (not ansible_check_mode or __acme_request_file is file)
 
-# The timer does nothing without these.
+# The timer stays installed, but does nothing without these directories.
 - name: Remove an ACME client that is no longer configured
   ansible.builtin.file:
     path: "{{ item }}"

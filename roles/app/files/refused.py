@@ -13,7 +13,7 @@ from holdfast.errors import SettingsError
 from holdfast.settings import check_rate_limits, load, load_agent, parse_tokens
 
 given = json.load(sys.stdin)
-# Placeholders keep the real secrets off the disk. preflight.yml validates those.
+# Placeholders keep the real secrets off the disk. preflight.yml validates the real secrets.
 stand_ins = {
     "secret_key": "k" * 32,
     "redis_password": "p" * 32,

@@ -21,7 +21,8 @@
       changed_when: (__app_bootstrap.stdout | from_json).changed
       when: not ansible_check_mode
 
-    # Must precede any instance that knows the witness: without this record, it would need a lease. Older releases exit with 2.
+    # Must run before any app instance starts with a witness configured: without this record, the instance would need a lease to serve. Older releases lack the
+    # command and exit with 2.
     - name: Record that automatic failover is off, if the witness is new
       ansible.builtin.command:
         cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 region auto off --if-new

@@ -2,7 +2,7 @@
 # nodes are new: see bootstrap.yml. Sets __app_joined to the nodes that need repair, including any left by an interrupted run.
 - name: Read the nodes' guard states
   ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
-  loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # the membership change fills those
+  loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # the membership change copies the data to joining nodes
   register: __app_guards
   changed_when: false
 

@@ -1,4 +1,4 @@
-# An image from before automatic failover takes no lease, so it must not start while the standby may take over.
+# An image that predates automatic failover serves without a lease, so it must not start while the standby may take over.
 - name: Check that the image takes leases, or that automatic failover is off
   ansible.builtin.script:
     cmd: leases.sh {{ app_image | quote }} {{ 'witness' if app_witness else 'none' }} {{ app_local_nodes | join(' ') }}

@@ -59,7 +59,7 @@
           The service failed to start on {{ inventory_hostname }}. {{ __app_last_logs.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
           The other instances keep running. See `docker logs CONTAINER` on the host.
 
-# After app_replicas is lowered. Each surplus instance drains before it stops.
+# Remove the instances that are left over after app_replicas is lowered. Each drains before it stops.
 - name: List the app containers
   ansible.builtin.command: >-
     docker ps --all --format {% raw %}{{.Names}}{% endraw %} --filter label=com.docker.compose.project=holdfast

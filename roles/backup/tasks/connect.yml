@@ -1,4 +1,4 @@
-# Access to a repository, without creating it or uploading anything.
+# Sets up access to a repository, without creating it or uploading anything.
 - name: Install restic
   ansible.builtin.import_tasks: restic.yml
 

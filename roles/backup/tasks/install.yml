@@ -14,7 +14,7 @@
     pull: not_present
   when: not ansible_check_mode
 
-# In site.yml, role app has just checked the same image.
+# site.yml skips this check, because role app has just checked the same image.
 - name: Check that the image supports the data format
   data_format_host:
     image: "{{ backup_image }}"

@@ -1,4 +1,4 @@
-# On the operations host: the copy of the inventory that `holdfast-deploy fetch-inventory` downloads. Its snapshots are small, and never pruned.
+# Runs on the operations host. Backs up the inventory for `holdfast-deploy fetch-inventory`. These snapshots are small, and never pruned.
 - name: Check whether the inventory can be backed up
   ansible.builtin.set_fact:
     __backup_obstacle: "{{ lookup('recovery_kit', 'obstacle') }}"

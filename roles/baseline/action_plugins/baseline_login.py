@@ -21,9 +21,9 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-#: Of each -o option ssh uses the first value, so these go first.
+#: ssh uses the first value given for each -o option, so these must precede the user's options.
 KEY_ONLY = ["-oBatchMode=yes", "-oPreferredAuthentications=publickey", "-oControlMaster=no", "-oClearAllForwardings=yes"]
-#: Unlike -o, the last -S wins.
+#: Disables connection sharing. This must follow the user's options, because the last -S wins.
 NOT_SHARED = ["-S", "none"]
 GREETING = "holdfast-login"
 
@@ -36,7 +36,8 @@ def ssh_command(connection: Any) -> list[str]:
         command += ["-l", option("remote_user")]
     if option("port"):
         command += ["-p", str(option("port"))]
-    if option("private_key") and hasattr(connection, "_populate_agent"):  # the key's text; mitogen does not support it
+    # Private_key holds the key itself, not a path; mitogen does not support that.
+    if option("private_key") and hasattr(connection, "_populate_agent"):
         command += ["-i", connection._populate_agent()]
     elif option("private_key_file"):
         command += ["-i", os.path.expanduser(option("private_key_file"))]
@@ -49,7 +50,7 @@ def ssh_command(connection: Any) -> list[str]:
 
 def run(command: list[str], timeout_seconds: float) -> tuple[list[str], str]:
     """Returns the lines of stdout, and stderr."""
-    # Not pipes: a persistent connection to a jump host would keep them open.
+    # Capture the output in files: a persistent connection to a jump host would keep pipes open.
     with tempfile.TemporaryFile("w+", errors="replace") as stdout, tempfile.TemporaryFile("w+", errors="replace") as stderr:
         try:
             subprocess.run(command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr, timeout=timeout_seconds, check=False)
@@ -67,9 +68,12 @@ def known_as(settings: list[str]) -> str:
 
 
 def check_key_stays(command: list[str], removed: dict[str, str], timeout_seconds: float) -> None:
-    """Only ssh knows which key it uses: it may come from an agent or from the user's configuration."""
+    """Fails if the login uses one of the `removed` keys.
+
+    Reads ssh's debug log to find the key, because it may come from an agent or from the user's configuration.
+    """
     _, log = run([command[0], "-oLogLevel=DEBUG1", *command[1:], "true"], timeout_seconds)
-    accepted = re.findall(r"Server accepts key: .*? (SHA256:\S+)", log)  # a jump host's comes first
+    accepted = re.findall(r"Server accepts key: .*? (SHA256:\S+)", log)  # the key that a jump host accepted is listed first
     if not accepted:
         raise AnsibleActionFail(
             f"Cannot remove the key of {', '.join(removed.values())}, because ssh does not report which key logs in to {command[-1]}. "
@@ -118,7 +122,7 @@ class ActionModule(ActionBase):
         return result | {"user": user, "known_as": known_as(settings)}
 
     def _user_without_ssh(self) -> str:
-        """On the control machine itself, the user who logged in to run Ansible."""
+        """The login user for a connection other than SSH. For a local connection, that is the user who logged in to run Ansible."""
         if self._connection.transport in ("local", "mitogen_local"):
             return os.environ.get("SUDO_USER") or getpass.getuser()
         return self._play_context.remote_user or getpass.getuser()

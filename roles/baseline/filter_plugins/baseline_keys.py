@@ -24,7 +24,7 @@ def is_public_key(kind: str, blob: str) -> bool:
 
 
 def operator_keys(directory: str) -> dict[str, str]:
-    """{"TYPE BASE64": operator}. Each file is named after an operator and has one key per line."""
+    """Reads the operators' keys as {"TYPE BASE64": operator}. Each file is named after an operator and has one key per line."""
     keys = {}
     for file in sorted(Path(directory).glob("[!.]*")) if directory else []:
         if file.suffix == ".md" or not file.is_file():
@@ -46,7 +46,10 @@ def operator_keys(directory: str) -> dict[str, str]:
 
 
 def known_hosts_with(file: str, hosts: Iterable[tuple[str, list[str]]]) -> str:
-    """The file's text, with the entries of these (name, keys) replaced. Sorted, so that it does not depend on who wrote it."""
+    """Returns the text of the known_hosts file, with new entries for `hosts`, which are (name, keys) pairs.
+
+    The lines are sorted, so that every operator's run writes the same file.
+    """
     reported = {name: [key for key in keys if is_public_key(*key.partition(" ")[::2])] for name, keys in hosts if name}
     old = Path(file).read_text().splitlines() if Path(file).is_file() else []
     lines = {line for line in old if line.strip() and not reported.get(line.split()[0])}

@@ -37,7 +37,7 @@ REVOKED = "holdfast-revoked:"
 RECORD = re.compile(rf"(?P<options># )(?P<type>\S+) (?P<blob>\S+) (?P<comment>{REVOKED}.*)")
 #: At every start, Google's guest agent deletes the line after each of these markers, and appends the keys from the metadata.
 GOOGLE = "# Added by Google"
-#: sshd uses the first line that matches a key, so these options override a copy that is appended later.
+#: The options that disable a revoked key. sshd uses the first line that matches a key, so they override a copy that is appended later.
 BLOCK = 'restrict,command="echo This key was revoked. >&2; exit 1" '
 
 
@@ -54,7 +54,10 @@ def fingerprint(blob: str) -> str:
 
 
 def parse(lines: list[str]) -> Iterator[Entry]:
-    """Joins each of Google's markers with its key. A marker without a key is dropped, or it would claim the next one that is added."""
+    """Parses authorized_keys into entries, joining each "Added by Google" marker with its key.
+
+    A marker without a key is dropped, because Google's agent would delete the next key that is added after it.
+    """
     marked = False
     for line in lines:
         if found := LINE.fullmatch(line) or RECORD.fullmatch(line):
@@ -66,7 +69,7 @@ def parse(lines: list[str]) -> Iterator[Entry]:
 
 
 def revoked_keys(entries: list[Entry], operators: dict[str, str]) -> dict[str, str]:
-    """The former operator's name by key."""
+    """Returns {key: former operator's name} for the keys that Holdfast manages but `operators` no longer has."""
     ours = (entry for entry in entries if entry.comment.startswith((MARK, REVOKED)))
     return {entry.key: entry.comment.partition(":")[2] for entry in ours if entry.key not in operators}
 
@@ -95,7 +98,7 @@ def updated(lines: list[str], operators: dict[str, str]) -> tuple[list[str], dic
 
 
 def returning(lines: list[str], operators: dict[str, str]) -> list[str]:
-    """The former operators whose keys something else installs: Google's agent, or whatever restored a revoked key."""
+    """The former operators whose revoked keys are reinstalled by another tool, such as Google's guest agent."""
     entries = list(parse(lines))
     recorded = {entry.key for entry in entries if entry.comment.startswith(REVOKED)}
     keys = {entry.key for entry in entries if entry.from_google or (entry.key in recorded and not entry.comment.startswith(REVOKED))}
@@ -103,7 +106,7 @@ def returning(lines: list[str], operators: dict[str, str]) -> list[str]:
 
 
 def keys_file(module: AnsibleModule, account: pwd.struct_passwd) -> Path | None:
-    """The first file that sshd reads for the account."""
+    """The first authorized_keys file that sshd reads for the account, or None if it reads none."""
     _, settings, _ = module.run_command([module.get_bin_path("sshd", required=True), "-T", "-C", f"user={account.pw_name}"])
     name = next(iter(re.findall(r"(?m)^authorizedkeysfile (\S+)", settings)), ".ssh/authorized_keys")
     tokens = {"h": account.pw_dir, "u": account.pw_name, "U": str(account.pw_uid), "%": "%"}
@@ -111,7 +114,7 @@ def keys_file(module: AnsibleModule, account: pwd.struct_passwd) -> Path | None:
 
 
 def write(path: Path, text: str, account: pwd.struct_passwd) -> None:
-    """Atomically, so that a full disk or a power loss locks nobody out."""
+    """Replaces the file atomically, so that a full disk or a power loss locks nobody out."""
     if not path.parent.exists():
         path.parent.mkdir(mode=0o700)
         os.chown(path.parent, account.pw_uid, account.pw_gid)

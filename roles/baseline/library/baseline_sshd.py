@@ -29,7 +29,7 @@ obstacle: {type: str, returned: success, description: "Why a restart of sshd wou
 """
 
 CONFIG = Path("/etc/ssh/sshd_config.d/10-holdfast.conf")
-#: Written by holdfast-ssh-change.
+#: Exists while an SSH change is unconfirmed. holdfast-ssh-change creates it.
 PENDING = Path("/etc/ssh/holdfast-rollback")
 LOGIN_SETTINGS = ("permitrootlogin", "passwordauthentication", "kbdinteractiveauthentication", "authenticationmethods")
 
@@ -62,7 +62,7 @@ def groups_of(user: str) -> list[str]:
 
 
 def public_keys(private_files: list[str]) -> list[str]:
-    """Derived from the private keys, because the .pub files may be missing or outdated."""
+    """Derives the public keys from the private ones, because the .pub files may be missing or outdated."""
     derived = (subprocess.run(["ssh-keygen", "-y", "-f", file], capture_output=True, text=True, check=False) for file in private_files)
     return [" ".join(done.stdout.split()[:2]) for done in derived if done.returncode == 0]
 

@@ -3,7 +3,7 @@
     user: "{{ __baseline_login.user }}"
     operators: "{{ baseline_operators_directory | operator_keys }}"
 
-# The keys arrived over a connection that ssh has verified.
+# These host keys can be trusted, because they were read over a connection that ssh has verified.
 - name: Record the hosts' SSH keys in the inventory
   ansible.builtin.copy:
     content: "{{ baseline_known_hosts_file | known_hosts_with(__baseline_names | zip(__baseline_keys)) }}"

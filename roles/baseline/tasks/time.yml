@@ -39,7 +39,7 @@
   changed_when: false
   when: not ansible_check_mode
 
-# The last directive wins.
+# Append the limit, because chrony uses the last maxslewrate directive.
 - name: Limit the slew rate where chrony.conf ignores or overrides the drop-in
   ansible.builtin.shell: printf '\nmaxslewrate %s\n' {{ __baseline_max_slew_ppm }} >> /etc/chrony/chrony.conf
   changed_when: true

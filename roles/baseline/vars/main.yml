@@ -21,7 +21,8 @@ __baseline_max_slew_ppm: 10000
 # The prefix that comments out the pool line in chrony.conf.
 __baseline_disabled_prefix: "#Holdfast uses baseline_ntp_servers: "
 
-# For ssh.yml. With `auto`, a root login that was kept before stays: a run from a personal account must not lock out root users.
+# Whether root may still log in over SSH. With `auto`, a root login that an earlier run kept stays enabled, so that a run from a personal account does not lock
+# out operators who connect as root.
 __baseline_keeps_root: >-
   {{ __baseline_login.user == 'root' or baseline_root_login == 'keep' or (baseline_root_login == 'auto' and __baseline_sshd.root_login) }}
 __baseline_locks_root: "{{ not (__baseline_keeps_root or __baseline_login.uses_su or __baseline_sshd.root_locked) }}"

@@ -9,10 +9,11 @@ NEWEST = 2
 
 
 def data_format_of(hosts: Sequence[Mapping[str, Any]], complete: bool, recorded: int) -> int:
-    """`hosts`: results of data_format_host. `complete`: no zone is missing among them. `recorded`: what versions.lock.yml says.
+    """Returns the deployment's data format, according to the hosts and their data.
 
-    The hosts and their data decide. The lock file may be missing, stale or copied from another deployment, so it counts only where they
-    cannot tell: during a recovery, or if only empty hosts were asked.
+    `hosts` has the results of data_format_host, and `complete` says whether they cover every zone.
+    `recorded` is the format in versions.lock.yml. That file may be missing, stale or copied from another deployment, so it is used only
+    during a recovery, or if only empty hosts were queried.
     """
     stored = max((int(host["stored"]) for host in hosts), default=1)
     if any(host["recovering"] for host in hosts):

@@ -90,7 +90,10 @@ def refusal(image: str, current: int, limited_clients: list[str], tfstate: bool 
 
 
 def survey(nodes: list[str]) -> dict[str, list[str]]:
-    """Stopped containers count too: a reboot or a failover would start them."""
+    """Returns what prevents a switch to format 2 (`obstacles`), and what has not finished switching (`pending`).
+
+    Stopped containers are checked too, because a reboot or a failover would start them.
+    """
     ours = ["--filter=label=com.docker.compose.project=holdfast", "--filter=label=com.docker.compose.oneoff=False"]
     listed = docker("ps", "--all", *ours, f'--format={{{{.Names}}}} {{{{.Label "{LABEL}"}}}}') or ""
     supported = {name: int(label or 1) for name, _, label in (line.partition(" ") for line in listed.splitlines())}

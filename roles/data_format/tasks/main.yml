@@ -1,4 +1,4 @@
-# Sets __data_format_found, and gives that format to new hosts. Never switches a deployment that is on format 1.
+# Sets __data_format_found to the deployment's data format, and records it on new hosts. Never switches a deployment that is on format 1.
 - name: Read the host's data format
   data_format_host:
     nodes: "{{ data_format_nodes }}"

@@ -57,7 +57,7 @@ def skip_name(packet: bytes, at: int) -> int:
 
 
 def parse(packet: bytes, kind: str) -> list[str]:
-    """The answers of that type. Raises NoAnswer, IndexError, struct.error, ValueError."""
+    """Extracts the records of type `kind` from a DNS response. Raises NoAnswer, IndexError, struct.error or ValueError."""
     _, flags, questions, answers = struct.unpack(">4H", packet[:8])
     if flags & 0x000F:
         raise NoAnswer(CODES.get(flags & 0x000F, f"error {flags & 0x000F}"))
@@ -76,7 +76,7 @@ def parse(packet: bytes, kind: str) -> list[str]:
 
 
 def query(server: str, port: int, name: str, kind: str, seconds: float) -> list[str]:
-    """Raises NoAnswer."""
+    """Queries the server for records of type `kind`, with up to three attempts. Raises NoAnswer."""
     family = socket.AF_INET6 if ":" in server else socket.AF_INET
     problem = f"no answer within {seconds:g} s, three times"
     for _ in range(3):

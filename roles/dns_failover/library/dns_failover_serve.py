@@ -94,7 +94,7 @@ class FileUpdate:
         return path.parent / f".{path.name}.{what}"  # gdnsd reads no file that begins with a dot
 
     def write(self) -> None:
-        """Raises OSError, such as for a full disk, after restoring the old files."""
+        """Installs the changed files. On failure, such as a full disk, restores the old ones and raises OSError."""
         try:
             for path, text in self.changed.items():
                 new = self._temporary(path, "new")
@@ -164,12 +164,12 @@ def check(domain: str, config: str, zone: str) -> None:
 
 
 def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = unit_state) -> dict[str, Any]:
-    """Raises Refused, OSError."""
+    """Installs the configuration and zone, makes gdnsd load them, and returns the module's result. Raises Refused or OSError."""
     config_file, zone_file, state_file = GDNSD / "config", GDNSD / "zones" / given["domain"], HELD / "state.json"
     held = read_held(state_file)
     region, epoch = next_held(held, given, "this server", CONFLICT_FIX)
     zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
-    # Stored, because a deployment after an interrupted switchover must not send clients back to the old region.
+    # The switchover flag is persisted, so that a deployment after an interrupted switchover does not send clients back to the old region.
     switchover = given.get("switchover") or ((region, epoch) == held and json.loads(state_file.read_text()).get("switchover"))
     if switchover:
         zone = re.sub(r"\d+/1 DYNA \w+!", "1/1 DYNA metafo!", zone)

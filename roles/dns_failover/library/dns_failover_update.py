@@ -75,7 +75,8 @@ taken_epoch: {type: int, returned: "when the epoch was refused", description: Th
 #: The timeout per response, and the number of attempts after a concurrent change or a lost response.
 SECONDS, TRIES = 5.0, 4
 MODES, TYPES = ("cp", "ap"), ("A", "AAAA")
-#: The record types that an update replaces for cp and ap, each with a value that never occurs, for the no-op update.
+#: The record types that an update replaces for the names cp and ap. The values never occur in a real zone, so an update that deletes them
+#: tests authorization without changing anything.
 DUMMY_RECORDS = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}
 CONFLICT_FIX = "write it to the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
 Records = dict[str, dict[str, tuple[int, list[str]]]]

@@ -1,10 +1,10 @@
-"""Decides which region and epoch a name server stores, and when a move is refused. Shared by all DNS providers."""
+"""Decides which region and epoch a name server stores, and when to refuse a move (a change of region). Shared by all DNS providers."""
 
 from __future__ import annotations
 
 from typing import Any
 
-#: Region and epoch.
+#: The active region and its epoch, as a name server stores them.
 Held = tuple[str, int]
 
 

@@ -1,4 +1,4 @@
-# A dry run of point, for a runbook's Preflight: refuses whatever point would refuse, and changes nothing.
+# A dry run of point.yml, for a runbook's Preflight. Fails wherever point.yml would refuse, and changes nothing.
 - name: Dry-run the DNS change
   ansible.builtin.import_tasks: point.yml
   check_mode: true

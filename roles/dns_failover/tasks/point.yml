@@ -34,7 +34,7 @@
           {%- elif ansible_failed_result.msg is defined -%}
           Fix this server, run playbooks/names.yml, which brings every name server to the highest epoch, then run the same runbook again to resume.
           {%- endif %}
-      when: ansible_failed_task is defined  # any_errors_fatal also sends the other hosts here
+      when: ansible_failed_task is defined  # skip hosts that did not fail: any_errors_fatal runs the rescue on them too
       vars:
         __dns_failover_free: >-
           {{ ([ansible_failed_result.taken_epoch | default(0)] + __dns_failover_left.answers | map(attribute='epoch') | list) | max + 1 }}

@@ -2,7 +2,7 @@
 - name: Query the name server
   ansible.builtin.import_tasks: observe.yml
 
-# A host that the run has already dropped takes no part in this play.
+# Hosts that have dropped out of the run are not in this play, but their name servers may still answer queries.
 - name: Query the name servers of dropped hosts
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"

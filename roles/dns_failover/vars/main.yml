@@ -20,7 +20,7 @@ __dns_failover_label: "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 __dns_failover_key_label: "[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 __dns_failover_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 __dns_failover_v4: "^({{ __dns_failover_octet }}\\.){3}{{ __dns_failover_octet }}$"
-# Compressed and lowercase, as gdnsd writes it, because health results are matched to edges by this text.
+# IPv6 addresses must be compressed and lowercase, as gdnsd writes them, because health results are matched to edges by the address text.
 __dns_failover_v6: "^(?=.*:)[0-9a-f:]+$"
 __dns_failover_edges: "{{ dns_failover_regions.values() | flatten }}"
 __dns_failover_wrong_edges: >-
@@ -34,7 +34,7 @@ __dns_failover_wrong_edges: >-
 __dns_failover_addresses: >-
   {{ (__dns_failover_edges | map(attribute='address') | list)
      + (__dns_failover_edges | map(attribute='address6', default='') | select | list) }}
-# A zone called 1 may be a number in one place and text in the other.
+# List numeric zone names both as strings and as integers, because YAML may give either type.
 __dns_failover_zones_left_out: >-
   {{ dns_failover_left_out | map('string') | list + dns_failover_left_out | select('match', '^[0-9]+$') | map('int') | list }}
 

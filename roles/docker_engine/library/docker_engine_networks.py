@@ -165,7 +165,10 @@ def shadowed(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[di
 def look(
     settings: dict[str, Any], others: int, reached: list[dict[str, Any]], existing: dict[str, Network], avoided: list[Network]
 ) -> dict[str, list[dict[str, Any]]]:
-    """The module's results `refused` and `already`. ``existing`` has Docker's current networks by interface."""
+    """Finds the addresses that Docker's networks would make unreachable, or already do: the module's results `refused` and `already`.
+
+    ``existing`` has Docker's current networks by interface.
+    """
     missing = max(0, others - len(existing.keys() - {"docker0"}))
     future = shadowed(reached, chosen(settings, "docker0" not in existing, missing, [*avoided, *existing.values()]))
     already = shadowed(reached, existing.values())

@@ -1,5 +1,5 @@
 # One Compose project per host, at a fixed place, so that `cd /opt/holdfast && docker compose ps` shows everything.
-# The roles own their files; until one has written its own, an empty one keeps the project readable.
+# Each role writes its own Compose file. Until it does, an empty placeholder keeps the project valid.
 - name: Create the Compose project directory
   ansible.builtin.file:
     path: /opt/holdfast

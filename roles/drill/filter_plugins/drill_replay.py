@@ -5,7 +5,10 @@ from typing import Any
 
 
 def drill_replay_summary(output: str) -> str:
-    """`output` is empty if nothing ran. Keys are user data: repr() escapes their control characters."""
+    """Summarizes the replay's JSON `output`, which is empty if no replay ran.
+
+    Keys are user data, so repr() escapes their control characters.
+    """
     if not output:
         return "There is nothing to write back."
     result = json.loads(output)

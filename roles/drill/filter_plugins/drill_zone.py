@@ -33,7 +33,7 @@ def _problems(edge: Record, report: Record | None) -> list[str]:
 def drill_zone_plan(
     reports: Mapping[str, Record], zone: str, regions: Mapping[str, Record], edges: Mapping[str, Sequence[Record]], fallbacks: Record
 ) -> dict[str, Any]:
-    """The plan, or only a `refusal`.
+    """Returns the plan for a zone drill, or a dict with only `refusal` if the drill must not run.
 
     `reports` has, for each reachable host, the results of `holdfast region status` and of its edge's CP and AP health checks.
     """

@@ -1,4 +1,5 @@
-# Sets __drill_no_route on localhost, where `client` finds it from any play. A stopped edge refuses the connection, which proves the route too.
+# Checks that the control machine can reach the edges. Sets __drill_no_route on localhost, so that client.yml can read it from any play. A refused connection,
+# as from a stopped edge, also proves that there is a route.
 - name: Connect to the edges
   network_connect:
     targets: "{{ drill_edge_addresses | product([drill_edge_port | int]) + ([] if drill_resolvers or drill_route_required == 'edges' else [__drill_url]) }}"

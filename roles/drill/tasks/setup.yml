@@ -22,7 +22,7 @@
       ansible.builtin.include_role: {name: firewall, tasks_from: cut_link}
       when: drill_fault == 'link'
 
-    # Connecting and writing the rules can take many seconds, and the RPO would be too low by as much.
+    # Use the time at which the rules took effect. Connecting and writing them can take many seconds, and an earlier time would understate the RPO by that much.
     - name: Record when the partition began
       ansible.builtin.set_stats:
         data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': __firewall_isolated_at}) }}"}}

@@ -1,4 +1,4 @@
-# Contacts no host, because the zone's may be powered off.
+# These tasks contact no host, because the host of the drilled zone may be powered off.
 - name: Let the clients run without the zone
   ansible.builtin.wait_for:
     timeout: "{{ drill_outage_seconds | int }}"

@@ -43,7 +43,7 @@
     __drill_zone_plan: >-
       {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__drill_zone_report')))
          | drill_zone_plan(drill_zone | string, drill_regions, drill_edges, drill_fallback_urls) }}
-    # Leaves time for the read-back, which grows with the outage.
+    # The isolation must also outlast reading back the probe's writes, which takes longer after a longer outage.
     __drill_isolation_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"
   run_once: true
 

@@ -7,6 +7,6 @@
   ansible.builtin.include_tasks: power_on.yml
   when: drill_fault == 'power'
 
-# A monitor in the zone has seen every other host fail, and would page before its alerts resolve.
+# A monitor in the drilled zone saw every other host as down. Without a silence, it would page before those alerts resolve.
 - name: Replace the silence with a short one
   ansible.builtin.include_role: {name: monitoring, tasks_from: silence}

@@ -23,12 +23,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
 from runbook_support.drill_evidence import holdfast
 
 SHARED = re.compile(r"\d{8}T\d{6}Z-\w+/(record\.json|report\.html)")
-#: A record without an end that is this old belongs to a run that was killed.
+#: A record that still has no end time after this long belongs to a run that was killed.
 ABANDONED_SECONDS = 86400
 
 
 def is_final(run: Path) -> bool:
-    """A monitor keeps the first copy that it gets, so a run's files are sent only once they no longer change."""
+    """Whether the run's files will no longer change. Only then are they uploaded, because a monitor keeps the first copy that it gets."""
     record = run / "record.json"
     try:
         content = json.loads(record.read_bytes())
@@ -53,7 +53,10 @@ def is_running(name: str, text: str) -> bool:
 
 
 def store(root: Path, files: dict[str, str]) -> bool:
-    """Returns whether any was new. Atomic, because the workers for two monitors may download the same file."""
+    """Saves downloaded files under `root`, and returns whether any was new.
+
+    Writes are atomic, because the Ansible workers for two monitors may download the same file.
+    """
     final = {name: text for name, text in files.items() if SHARED.fullmatch(name) and not is_running(name, text)}
     new_files = {root / name: text for name, text in final.items() if not (root / name).exists()}
     for path, text in new_files.items():

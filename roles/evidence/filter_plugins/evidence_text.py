@@ -8,7 +8,7 @@ from typing import Any
 
 
 def evidence_option(value: Any, name: str) -> str:
-    """What follows -e, quoted so that both the shell and Ansible pass `value` on unchanged."""
+    """Formats the argument of `-e` that sets `name`, quoted so that both the shell and Ansible pass `value` on unchanged."""
     text = str(value)
     if re.fullmatch(r"[\w@:./+-]+", text, re.ASCII):
         return f"{name}={text}"

@@ -25,7 +25,7 @@ RETURN = "record: {type: dict, returned: success, description: The previous desc
 
 
 def read(path: Path) -> dict[str, Any]:
-    """A damaged record counts as none, because it must not stop a failover."""
+    """Returns the record, or {} if it is missing or damaged: a damaged record must not stop a failover."""
     try:
         record = json.loads(path.read_text())
     except (OSError, ValueError):
@@ -34,7 +34,10 @@ def read(path: Path) -> dict[str, Any]:
 
 
 def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[str]]:
-    """Keeps 12 digits of each hash, because every user can read the record. Without `hashes` nothing changes."""
+    """Returns the current and the revoked API token hashes after deploying `hashes`. If `hashes` is empty, both stay as they are.
+
+    Keeps only 12 digits of each hash, because every user can read the record.
+    """
     before = set(record.get("tokens", []))
     now = {digest[:12] for digest in hashes} or before
     return {"tokens": sorted(now), "revoked_tokens": sorted({*record.get("revoked_tokens", []), *(before - now)})}

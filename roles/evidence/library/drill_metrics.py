@@ -38,7 +38,7 @@ GROUPS = {
     ),
     "holdfast_drill_last_run_timestamp_seconds": ("holdfast_drill_last_run_success",),
 }
-#: A timestamp further in the future comes from a wrong clock, and would never be superseded.
+#: Ignore a timestamp that is more than this far in the future: it comes from a wrong clock, and would never be superseded.
 MAX_AHEAD_SECONDS = 3600
 Drills = dict[tuple[str, str], dict[str, str]]
 
@@ -76,7 +76,10 @@ def merge(existing: str, incoming: str, now: float) -> str:
 
 
 def land(directory: Path, incoming: str) -> bool:
-    """Returns whether the file changed. Raises OSError, or ValueError if the metrics are missing, and then keeps the old file."""
+    """Merges the `incoming` metrics into the file, and returns whether it changed.
+
+    Raises OSError, or ValueError if `incoming` lacks a required metric. The old file is kept in both cases.
+    """
     if missing := [time_metric for time_metric in GROUPS if f"# TYPE {time_metric} " not in incoming]:
         raise ValueError(f"the input lacks {' and '.join(missing)}")
     directory.mkdir(parents=True, exist_ok=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""A monitor's copy of the run records. The action plugin share_records drives it."""
+"""Reads and updates a monitor's copy of the run records, for the action plugin share_records."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ missing: {type: list, returned: success, description: The known paths that the m
 lost: {type: list, returned: success, description: The path of record.json for each run directory that has none.}
 files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
 """
-#: A run's directory name starts with its time.
+#: The glob for run directories, whose names start with a timestamp, and how many runs a monitor keeps.
 RUN, MAX_RUNS = "[0-9]*T*Z-*", 1000
 
 
@@ -40,7 +40,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     root, known = Path(module.params["directory"]), set(module.params["known"])
-    os.umask(0o022)  # Prometheus serves them
+    os.umask(0o022)  # Prometheus serves the records, so it must be able to read them
     for name, text in module.params["files"].items():
         path = root / name
         if name == "index.html" or not path.exists():

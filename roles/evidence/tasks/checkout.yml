@@ -1,4 +1,4 @@
-# A checkout that lacks the last deployment would undo it: old images, old passwords, a former operator's key.
+# Detects a checkout that is behind the last deployment. Deploying from it could bring back old images, old passwords or a former operator's key.
 - name: Read which checkout was last deployed
   deployed_checkout:
     path: "{{ __evidence_checkout_file }}"

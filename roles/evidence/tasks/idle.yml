@@ -1,4 +1,4 @@
-# For playbooks: they must not revert what a running runbook is changing.
+# Stops a playbook while a runbook holds the lock, because the playbook could revert the runbook's changes.
 - name: Read the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"

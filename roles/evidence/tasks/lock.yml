@@ -20,7 +20,7 @@
     take_over: "{{ evidence_take_over_lock }}"
     over: "{{ __evidence_found.lock.run if __evidence_is_my_dead_run else '' }}"
   vars:
-    # The same operator's run of the same runbook, whose process on this control machine is gone.
+    # True if the lock belongs to this operator's earlier run of the same runbook, and that run's process on this control machine is gone.
     __evidence_is_my_dead_run: >-
       {{ __evidence_found.lock.holder | default('') == __evidence_run.operator and __evidence_found.lock.runbook == __evidence_run.runbook
          and ('/proc/' ~ __evidence_found.lock.pid) is not exists }}

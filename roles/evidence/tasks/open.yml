@@ -19,10 +19,10 @@
 - name: Read which SSH key logged in
   ansible.builtin.raw: cat "$SSH_USER_AUTH"
   become: false
-  vars: {ansible_become: false}  # sudo would drop the variable, and the inventory overrides the keyword
+  vars: {ansible_become: false}  # sudo would drop the environment variable, and ansible_become in the inventory overrides `become: false`
   register: __evidence_login
   changed_when: false
-  failed_when: false  # the record then has no key
+  failed_when: false  # on failure, the run record omits the operator's SSH key
 
 - name: Start the record
   ansible.builtin.set_stats:

@@ -5,7 +5,7 @@
   when: not ansible_check_mode
 
 - name: Reload the containers exporter
-  # As in role edge: after `docker kill` the engine would leave it down at the next boot.
+  # Do not signal with `docker kill`: Docker treats that as a manual stop, and would not start the container after a reboot.
   ansible.builtin.command: docker exec metrics bash -c 'kill -USR2 1'
   changed_when: true
   when: not ansible_check_mode

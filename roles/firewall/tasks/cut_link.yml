@@ -1,4 +1,4 @@
-# Like isolate, but only from firewall_link_peers. rejoin undoes it.
+# Like isolate.yml, but cuts the host off only from firewall_link_peers. rejoin.yml undoes it.
 - name: Check that there is a link to cut
   ansible.builtin.assert:
     that: firewall_link_peers | length > 0

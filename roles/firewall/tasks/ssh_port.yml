@@ -1,7 +1,8 @@
-# Sets __firewall_reached_port. Only the host knows it: an SSH configuration, a jump host or port forwarding may lie in between.
+# Finds the port on which Ansible reaches sshd (__firewall_reached_port). Ask the host, because an SSH configuration, a jump host or port forwarding can make it
+# differ from the inventory's port.
 - name: Read the port on which this connection reached the SSH server
   ansible.builtin.command: printenv SSH_CONNECTION
-  # sudo drops the variable. The keyword alone would lose against ansible_become in the inventory.
+  # sudo drops SSH_CONNECTION. Set ansible_become too, because its value in the inventory overrides `become: false`.
   become: false
   vars: {ansible_become: false}
   register: __firewall_connection

@@ -38,7 +38,8 @@ if ! apt-cache -c "$state/apt.conf" policy < /dev/null | grep --quiet '[a-z]-sec
     echo "the image has no source of Debian's security updates in /etc/apt" >&2
     exit 3
 fi
-# Fixes without an advisory come only in point releases, unmarked. So everything counts that the Dockerfiles' `apt-get upgrade` would install.
+# Count every package that the Dockerfiles' `apt-get upgrade` would install: security fixes without an advisory come only in point releases,
+# and are not marked as such.
 apt-get -c "$state/apt.conf" --simulate --fix-broken upgrade < /dev/null > "$state/upgrade"
 sed -n 's/^Inst \([^ ]*\) \[\([^ ]*\)\] (\([^ ]*\) .*/pending\t\1\t\2\t\3/p' "$state/upgrade" > "$state/pending"
 # A security update counts even if apt would hold it back.

@@ -12,7 +12,7 @@ def _component(kind: str, name: str, version: str, architecture: str = "") -> di
 
 
 def cyclonedx(lines: list[str], name: str, image_id: str) -> dict[str, object]:
-    """Bill of materials of the image `name`. `lines`: what files/inspect.sh prints. The same image gives the same bill."""
+    """Builds the bill of materials of the image `name` from `lines`, the output of files/inspect.sh. The result is reproducible."""
     packages = [line.split("\t") for line in lines if line.startswith(("deb\t", "python\t"))]
     image = {"type": "container", "bom-ref": f"{name}@{image_id}", "name": f"holdfast/{name}", "version": image_id}
     return {

@@ -9,7 +9,7 @@ Versions = Sequence[Mapping[str, Any]]  # the rolled-back entries of versions.lo
 
 
 def rolled_back(name: str, locked: Lock, left: Versions) -> dict[str, str]:
-    """Other builds of the recorded image's sources that were rolled back: image -> version."""
+    """Returns {image: version} for the other builds that have the same sources as the locked image, and were rolled back."""
     sources = locked.get("sources", {}).get(name)
     builds = {one["images"][name]: one["version"] for one in left if sources and one["sources"].get(name) == sources}
     return {image: version for image, version in builds.items() if image != locked[name]}
@@ -20,9 +20,10 @@ def images_to_inspect(names: Sequence[str], locked: Lock, left: Versions) -> lis
 
 
 def image_updates(names: Sequence[str], locked: Lock, left: Versions, contents: Mapping[str, str]) -> dict[str, list[str]]:
-    """`rebuild`: the names of the images to rebuild. `lines`: the reasons. `contents`: image -> output of inspect.sh.
+    """Returns the names of the images to rebuild (`rebuild`), and the reasons (`lines`).
 
-    If a rolled-back build has no pending update itself, a rebuild would only repeat it.
+    `contents` maps each image to the output of inspect.sh. An image is not rebuilt if a rolled-back build of it has no pending updates,
+    because the rebuild would reproduce that build.
     """
     pending = {image: re.findall(r"(?m)^pending\t(\S+)", output) for image, output in contents.items()}
     rebuild, lines = [], []

@@ -31,7 +31,10 @@ BACKUP_SETTINGS = Path("/etc/holdfast/backup_server/settings.json")
 
 
 def superseded(images: list[dict[str, Any]], registry: str, keep: set[str]) -> dict[str, list[str]]:
-    """Image ID -> its names. `images`: from docker image inspect. `keep`: IDs, digests and tags."""
+    """Returns {image ID: names} for Holdfast's images that can be removed.
+
+    `images` is the output of `docker image inspect`. `keep` has the IDs, digests and tags to keep.
+    """
     found = {}
     for image in images:
         digests = [name for name in image["RepoDigests"] or [] if name.startswith(f"{registry}/holdfast/")]
@@ -74,7 +77,8 @@ def main() -> None:
         keep.add(json.loads(BACKUP_SETTINGS.read_text())["image"])
     unused = superseded(inspect("image"), module.params["registry"], keep)
     for image, names in () if module.check_mode else unused.items():
-        # The registry comes first: it cannot list untagged images, so only the local copy tells a later run about this one.
+        # Delete from the registry first. It cannot list untagged images, so after a failure a later run finds the image only by its local
+        # copy.
         for name in (name for name in names if "@" in name and module.params["username"]):
             try:
                 delete_manifest(name, module.params)

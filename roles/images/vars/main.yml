@@ -1,4 +1,4 @@
-# Not part of an image: tests, caches, build leftovers and the secrets of a quick try, by their path below the image's own directory.
+# Paths that are not sources of an image, relative to its directory: tests, caches, build output and the secrets of bin/quickstart.
 __images_ignored: (^|/)(build|tests|benchmarks|__pycache__|\.secrets|\.[a-z_]+_cache|[^/]+\.egg-info)/
 
 # Where the control machine packs an image's sources before they go to the operations host.
@@ -35,7 +35,7 @@ __images_lost: >-
      | selectattr('name', 'in', images_locked | dict2items | selectattr('value', 'string')
                                 | selectattr('value', 'match', images_registry_address | regex_escape) | map(attribute='key')) | list }}
 
-# The command for files/inspect.sh. Append the image.
+# The command that runs files/inspect.sh in a container. Callers append the image.
 __images_shell: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
                  --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh]
 

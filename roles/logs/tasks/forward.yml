@@ -29,7 +29,7 @@
     - {path: /etc/systemd/system/holdfast-logs-forward.service, mode: "0644"}
   register: __logs_forward_files
 
-# __logs_files: program.yml may have updated the shared script already.
+# Also restart if __logs_files changed: the forwarder runs the same script as the sender, and program.yml may have updated it already.
 - name: Start the forwarder, or restart it after a change
   ansible.builtin.systemd_service:
     name: holdfast-logs-forward

@@ -4,7 +4,7 @@
     state: stopped
     enabled: false
 
-# The unit goes last: while it exists, an interrupted run repeats these tasks.
+# Remove the unit file last: as long as it exists, the next run repeats an interrupted removal.
 - name: Remove the forwarder's files and the operational log
   ansible.builtin.shell: |
     set -e

@@ -33,7 +33,10 @@ def _access(hosts: Table) -> dict[str, Table]:
 
 
 def _with_leaving(region: dict[str, Any], endpoints: dict[str, str], access: Table, leaving: list[str]) -> dict[str, Any]:
-    """Adds the departing nodes. A removed host is named by its public address, because a private one may exist in both regions."""
+    """Returns the region with its departing nodes added.
+
+    A host that is no longer in the inventory is named by its public address, because both regions may use the same private one.
+    """
     homes, nodes = {node["address"]: node["host"] for node in region["nodes"]}, list(region["nodes"])
     for name in leaving:
         address, _, port = endpoints[name].rpartition(":")
@@ -91,7 +94,7 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     if unknown := sorted(set(gone) - set(outside)):
         return {"refusal": f"gone names {unknown[0]}, which is not a departing host. Departing hosts: {', '.join(outside) or 'none'}"}
     without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
-    # These have already handed over their data, and an interrupted run may have removed them.
+    # The departing nodes that have already handed over their data. An interrupted run may have removed them.
     left = [name for name in leaving if any(name in host["note"].get("left", []) for host in hosts.values())]
     reached = {address: like for address, like in outside.items() if address not in gone}
     staying = [node["host"] for node in regions[serving]["nodes"] if node["name"] not in changing]

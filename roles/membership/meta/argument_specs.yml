@@ -15,7 +15,7 @@ argument_specs:
   begin: *main
   change: *main
   left: *main
-  # These also run on hosts that were removed from the inventory, so they take no variables.
+  # The entry points below also run on hosts that were removed from the inventory, so they take no variables.
   drain: &leaving
     short_description: Drain and clean up a departing host
     options: {}

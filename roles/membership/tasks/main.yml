@@ -29,7 +29,7 @@
     quiet: true
   run_once: true
 
-# Connect to each at its recorded SSH address, with the SSH settings of a remaining host in its region.
+# Connect to each departing host at its recorded SSH address, with the SSH settings of a remaining host in its region.
 - name: Add the departing hosts to the run
   ansible.builtin.add_host:
     name: "{{ item.key }}"

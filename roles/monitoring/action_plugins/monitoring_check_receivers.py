@@ -73,7 +73,10 @@ def integration_mistakes(kind: str, config: dict[str, Any]) -> Iterator[str]:
 
 
 def undefined_templates(value: Any, defined: set[str]) -> set[str]:
-    """Alertmanager accepts a reference to an undefined template, and then drops every alert that needs it."""
+    """Returns the names of the templates that `value` uses but nothing defines.
+
+    Alertmanager accepts a reference to an undefined template, and then drops every alert that needs it.
+    """
     if isinstance(value, dict | list):
         return {name for item in (value.values() if isinstance(value, dict) else value) for name in undefined_templates(item, defined)}
     return {name for name in USED.findall(str(value)) if not BUILT_IN.fullmatch(name)} - defined - set(DEFINED.findall(str(value)))

@@ -16,10 +16,10 @@ groups:
           count by (region) (max by (region, node) (node_voting{part_of="holdfast", job="service"})) / 2
       - record: region:hosts_up:sum
         expr: sum by (region) (up{part_of="holdfast", job="host", region!=""})
-      # The next two give annotations the region to name in a command. While exactly one region serves: the other one, up or down.
+      # Alert annotations use the next two rules to name a region in a command. This one gives the standby, up or down, while exactly one region serves.
       - record: region:standby:info
         expr: group by (region) (region:hosts_up:sum unless on (region) region:serving:bool == 1) and on () sum(region:serving:bool) == 1
-      # While no region serves: one that is up.
+      # The regions that could take over: those with a host up, while no region serves.
       - record: region:failover_target:info
         expr: group by (region) (region:hosts_up:sum > 0) unless on () region:serving:bool == 1
       # The number of reachable voting nodes, according to the instance that sees the most.
@@ -263,8 +263,8 @@ groups:
           notice: "The node rejects writes, or cannot restart because its append-only file is incomplete."
           first: "df -h /srv/holdfast; docker logs --tail 50 {{ $labels.node }}"
           runbook_url: docs/alerts/NodeDiskWriteFailed.md
-      # A counter that was raised before its process was scraped for the first time has no increase: hence the second half.
-      # It ignores part_of, which series from before an upgrade lack; else an old count would fire again.
+      # increase() misses a counter that rose before its first scrape, so the second half of the expression catches new series. That half ignores the label
+      # part_of, which series from before an upgrade lack; otherwise an old count would fire again.
       - alert: TwoValuesOneVersion
         expr: |
           sum by (region, zone, node) (increase(ap_two_values_total{part_of="holdfast", job="service"}[1h])) > 0
@@ -394,7 +394,7 @@ groups:
           notice: "None now. Losing the active region would need an operator."
           first: "holdfast region auto"
           runbook_url: docs/alerts/FailoverNotArmed.md
-      # Without a standby a zone drill counts, and the first is due 92 days after the deployment.
+      # In a deployment without a standby, a zone drill satisfies this alert, and the first one is due 92 days after deploying.
       - alert: DrillOverdue
         expr: |
           (
@@ -410,7 +410,7 @@ groups:
         annotations:
           summary: "No failover drill has passed in the last 92 days."
           notice: "None. Failover is no longer verified."
-          # Without drill=true, which is refused unless the inventory allows drills.
+          # The suggested command omits drill=true, which is refused unless the inventory allows drills.
           first: "{{ with query `region:standby:info` -}}
             holdfast-deploy run dr_failover -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: DrillOverdue fires}'
             {{- else }}{{ with query `up{part_of='holdfast', job='redis'} and on () setting:regions == 1` -}}
@@ -458,7 +458,7 @@ groups:
           notice: "New connections fail as soon as cached DNS records expire, which takes seconds."
           first: "systemctl status gdnsd"
           runbook_url: docs/alerts/PublicNamesGone.md
-      # The zone's serial is the region epoch.
+      # The DNS zone's SOA serial is the region epoch.
       - alert: NameServersDisagree
         expr: max(probe_dns_serial{part_of="holdfast", job="dns"} > 0) != min(probe_dns_serial{part_of="holdfast", job="dns"} > 0)
         for: 5m
@@ -468,8 +468,8 @@ groups:
           notice: "Some clients are sent to a fenced region."
           first: "holdfast-deploy names -i INVENTORY --check --diff"
           runbook_url: docs/alerts/NameServersDisagree.md
-      # Hosts renew what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
-      # One from an ACME server is renewed at half of its lifetime, which may be a single day.
+      # Hosts renew certificates that have fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew. An ACME
+      # certificate is renewed halfway through its lifetime, which may be a single day.
       - alert: CertificateEnds
         expr: |
           min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
@@ -511,7 +511,7 @@ groups:
             after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
-      # Hosts check every five minutes.
+      # Hosts check for new certificates every five minutes.
       - alert: CertificateRenewalFails
         expr: |
           max by (region, zone, instance, reason) (
@@ -530,7 +530,7 @@ groups:
           notice: "None until the host's certificates expire. An edge that has no public certificate yet serves only clients with the private CA."
           first: "journalctl -u holdfast-certificates-renew -n 20"
           runbook_url: docs/alerts/CertificateRenewalFails.md
-      # The range bridges each retry, during which the unit is not failed.
+      # The time window keeps the alert firing during a retry, when the unit is briefly not in the failed state.
       - alert: AcmeOrderFails
         expr: |
           max by (region, zone, instance) (
@@ -542,7 +542,8 @@ groups:
           notice: "Clients without the private CA cannot connect if the edges have no public certificate yet. Otherwise none until it expires."
           first: "journalctl -u holdfast-acme -n 50"
           runbook_url: docs/alerts/AcmeOrderFails.md
-      # 13 months, so that a deployment without these two alerts can be left alone for a year. No supply outlasts the CA.
+      # This alert and the next fire 13 months ahead, so that a deployment where neither fires can be left alone for a year. Certificates that are signed in
+      # advance never outlast the CA.
       - alert: CertificateSupplyLow
         expr: |
           min(holdfast_certificate_supply_end_timestamp_seconds{part_of="holdfast"}
@@ -733,7 +734,7 @@ groups:
 
   - name: updates
     rules:
-      # Allows for a weekly upkeep, plus one day.
+      # Eight days: the interval of a weekly `holdfast-deploy upkeep`, plus one day.
       - alert: ImageUpdatesPending
         expr: time() - min by (image) (holdfast_image_updates_pending_since_timestamp_seconds{part_of="holdfast"}) > 8 * 86400
         for: 10m
@@ -743,7 +744,7 @@ groups:
           notice: "None now. Containers run software with known vulnerabilities."
           first: "after logging in to a host with nodes: journalctl -u holdfast-updates --since yesterday | grep sha256"
           runbook_url: docs/alerts/ImageUpdatesPending.md
-      # Allows for a monthly update_hosts, plus one day.
+      # 32 days: the interval of a monthly update_hosts run, plus one day.
       - alert: RebootPending
         expr: time() - min by (region, zone, instance) (holdfast_reboot_pending_since_timestamp_seconds{part_of="holdfast"}) > 32 * 86400
         for: 10m
@@ -777,7 +778,7 @@ groups:
           summary: "Heartbeat: the alerting pipeline is working."
           notice: "None. This alert always fires, to prove that alerts are delivered."
           first: "amtool alert query alertname=Watchdog"
-          # For `holdfast health`.
+          # `holdfast health` reads the number of alert receivers from this annotation.
           receivers: "{{ with query `setting:receivers` }}{{ . | first | value }}{{ end }}"
           runbook_url: docs/alerts/Watchdog.md
       - alert: MonitoringBroken

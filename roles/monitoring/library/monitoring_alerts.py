@@ -59,7 +59,7 @@ def silence(alertmanager: Monitor, region: str, seconds: int, reason: str) -> No
 
 
 def fired(prometheus: Monitor, since: float) -> dict[str, int]:
-    """Alert -> seconds after ``since``."""
+    """Returns {alert: seconds from ``since`` until it first fired}."""
     seconds = int(time.time() - since) + 1
     firing = 'ALERTS{alertname!="Watchdog", alertstate="firing"}'
     query = f"min_over_time(timestamp({firing})[{seconds}s:5s]) unless {firing} @ {since:.3f}"  # excludes alerts already firing
@@ -97,11 +97,14 @@ def each(monitors: list[Monitor], act: Callable[[Monitor], Any]) -> list[Any]:
 
 
 def reachable(addresses: list[str], port: int) -> list[str]:
-    """A monitor that went down with its region would cost a timeout for every request. If none answers, all are tried."""
+    """Returns the addresses of the monitors that are up, or all addresses if none is.
+
+    A monitor that went down with its region would otherwise cost a timeout for every request.
+    """
     found = []
     for address in addresses:
         with suppress(OSError):
-            with suppress(ConnectionRefusedError):  # the host is up, and its other service may be
+            with suppress(ConnectionRefusedError):  # the host is up, so its other daemon may still answer
                 socket.create_connection((address, port), CONNECT_SECONDS).close()
             found.append(address)
     return found or addresses

@@ -22,7 +22,7 @@ options:
 
 LABELS = {"alertname": "NodeDown", "severity": "warning", "region": "east", "instance": "a1"}
 ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "https://monitor/alerts.html"}
-#: The notification for which templates are rendered.
+#: The sample notification that templates are test-rendered with.
 SAMPLE = {
     "status": "firing",
     "alerts": [{"status": "firing", "labels": LABELS, "annotations": ANNOTATIONS}],
@@ -33,7 +33,10 @@ SAMPLE = {
 
 
 class Amtool:
-    """Each check returns amtool's error, or "". Texts go through files, as other users can read a command line."""
+    """Runs amtool's checks. Each returns amtool's error message, or "" on success.
+
+    Input is passed in files, because other users can read a command line.
+    """
 
     def __init__(self, directory: Path, templates: dict[str, str]) -> None:
         self.directory = directory
@@ -58,7 +61,7 @@ class Amtool:
         if done.returncode == 0:
             return ""
         error = done.stdout.partition("FAILED:")[2] or done.stderr.removeprefix("amtool: error:")
-        # Line numbers are those of the temporary file.
+        # Drop the line numbers, which refer to the temporary file.
         return " ".join(re.sub(r"\bline \d+: ", "", error).split()) or f"exit code {done.returncode}"
 
 
@@ -70,7 +73,7 @@ def errors(amtool: Amtool, receivers: list[Receiver]) -> Iterator[str]:
         owner = "monitoring_heartbeat_url" if receiver["name"] == "heartbeat" else f"receiver {receiver['name']} of monitoring_receivers"
         for kind, index, config in integrations(receiver):
             found = {f"{kind}[{index}]": amtool.check({"name": receiver["name"], kind: [config]})}
-            # check-config does not look at templates, and one that fails drops the alert.
+            # Render each template too: check-config ignores them, and Alertmanager drops an alert whose template fails.
             found |= {path: amtool.render(text) for path, text in leaves(config, f"{kind}[{index}]") if "{{" in str(text)}
             yield from (f"amtool rejects {owner}, {path}: {redact(error, receiver)}." for path, error in found.items() if error)
 

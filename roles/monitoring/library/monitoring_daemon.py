@@ -33,11 +33,15 @@ READY_SECONDS = 300
 
 
 class Failed(Exception):
-    """The daemon does not run as it should."""
+    """The daemon could not be restarted or reloaded, or did not become ready."""
 
 
 def fingerprint(patterns: list[str]) -> str:
-    """Includes modification times: a package that was purged and installed again runs with its defaults, whatever the files say now."""
+    """Hashes the paths, contents and modification times of the matching files.
+
+    The times reveal a package that was purged and reinstalled: its daemon runs with the defaults, even if the files were since rewritten
+    with the same content.
+    """
     digest = hashlib.sha256()
     for path in sorted(Path(name) for pattern in patterns for name in glob.glob(pattern)):
         digest.update(f"{path} {path.stat().st_mtime_ns}\n".encode() + path.read_bytes())
@@ -64,7 +68,10 @@ def wait_until_ready(unit: str, ready: Monitor) -> None:
 
 
 def apply(unit: str, startup_files: list[str], reload_files: list[str], state_file: Path, ready: Monitor) -> str:
-    """Return "restart", "reload" or "". Raises Failed, and then the next run tries again."""
+    """Restarts or reloads the daemon if necessary, and returns "restart", "reload" or "".
+
+    Raises Failed, in which case the next run tries again.
+    """
     wanted = {"restart": fingerprint(startup_files), "reload": fingerprint(reload_files)}
     try:
         applied = json.loads(state_file.read_text())

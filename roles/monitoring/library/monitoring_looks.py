@@ -35,7 +35,7 @@ CheckResult = tuple[list[str], str]
 
 
 def scrapes(monitor: Monitor) -> CheckResult:
-    """A target fails only if it was down for all of WINDOW, so that one slow scrape does not count."""
+    """Checks that all targets are scraped. A target fails only if it was down for all of WINDOW, so that one slow scrape does not count."""
     gone = [labels for labels, _ in monitor.ask(f"max_over_time(up[{WINDOW}]) == 0")]
     silent: dict[str, str] = {}
     for target in monitor.json("/api/v1/targets?state=active")["data"]["activeTargets"]:
@@ -76,7 +76,10 @@ def logs(monitor: Monitor, hosts: list[str]) -> CheckResult:
 
 
 def clocks(monitor: Monitor) -> CheckResult:
-    """Uses the smallest offset in WINDOW, because each sample includes the host's response time."""
+    """Checks each host's clock against the monitor's.
+
+    Uses the smallest offset in WINDOW, because each sample includes the host's response time.
+    """
     offset = 'abs(node_time_seconds{job="host"} - timestamp(node_time_seconds{job="host"}))'
     off = monitor.ask(f"min_over_time({offset}[{WINDOW}:5s]) > {CLOCK_SECONDS}")
     problems = [f"the clock of {labels['instance']} is {seconds:.0f} s off from this monitor's" for labels, seconds in off]

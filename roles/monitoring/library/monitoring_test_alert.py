@@ -38,7 +38,7 @@ JOURNAL = f"journalctl -u {UNIT} -n 50"
 WAIT_SECONDS = 60
 #: Long enough for a pager to ring before the alert resolves itself.
 FIRING_SECONDS = 300
-#: An alert that is older than the route's group_wait is sent at once.
+#: Backdate the test alert, because Alertmanager sends an alert at once if it is older than the route's group_wait.
 BACKDATED_SECONDS = 600
 COUNTER = re.compile(r'^alertmanager_notification_requests(_failed)?_total\{integration="(\w+)",receiver_name="(\w+)"\} (\S+)$', re.M)
 
@@ -52,7 +52,10 @@ def timestamp(seconds_from_now: float) -> str:
 
 
 def make_alert(receiver: str, monitor: str, run: str) -> Alert:
-    """A unique region label puts the test alert in its own group, so it joins no open incident and nothing inhibits it."""
+    """Builds the test alert for a receiver.
+
+    A unique region label puts the test alert in its own group, so it joins no open incident and nothing inhibits it.
+    """
     routed = {"alertname": "Watchdog", "severity": "none"} if receiver == "heartbeat" else {"alertname": "TestAlert", "severity": receiver}
     return {
         "labels": routed | {"region": f"test-{run}"},
@@ -76,7 +79,10 @@ def logged_cause(receiver: Receiver, kind: str, since: float) -> str:
 
 
 def failure(receiver: Receiver, made: Requests, silences: list[str], since: float) -> str | None:
-    """Why the receiver did not get the alert; "" if it did; None while that is open. Any failed request counts, whatever retries do."""
+    """Returns why the receiver did not get the alert, "" if it did, or None if the outcome is not known yet.
+
+    Any failed request counts as a failure, even if a retry succeeds.
+    """
     name, expected = receiver["name"], Counter(kind.removesuffix("_configs") for kind, _, _ in integrations(receiver))
     if not expected:
         return "it has no integration. Add one, such as webhook_configs"
@@ -98,7 +104,7 @@ def send(alertmanager: Monitor, monitor: str, receivers: list[Receiver]) -> dict
     while None in results.values() and time.monotonic() < deadline:
         time.sleep(0.25)
         earlier, last = last, requests(alertmanager)
-        # A request is counted before its failure is, so failures come from a later reading.
+        # Alertmanager counts a request before it counts that request's failure, so take the failures from the later reading.
         made = Counter({key: (last if key[2] else earlier)[key] - before[key] for key in last})
         active = alertmanager.json(f"/api/v2/alerts?filter=region%3D%22test-{run}%22")
         for receiver in receivers:
@@ -106,7 +112,7 @@ def send(alertmanager: Monitor, monitor: str, receivers: list[Receiver]) -> dict
             silences = [one for alert in active if alert["labels"] == alerts[name]["labels"] for one in alert["status"]["silencedBy"]]
             if results[name] is None:
                 results[name] = failure(receiver, made, silences, since)
-    # Otherwise Alertmanager would keep retrying a failed alert, and keep repeating the extra heartbeat.
+    # Resolve failed test alerts and the test heartbeat now, or Alertmanager would keep sending them.
     if ended := [alert | {"endsAt": timestamp(0)} for name, alert in alerts.items() if results[name] != "" or name == "heartbeat"]:
         alertmanager.page("/api/v2/alerts", "POST", ended)
     late = f"no answer within {WAIT_SECONDS} s. Check that the monitor can reach it, and run there: {JOURNAL}"

@@ -101,7 +101,7 @@ argument_specs:
           elements: str
           default: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/holdfast/restic]
           description: Directories with data or backups. A nearly full file system is critical if it holds one of them, Docker's data, logs or /.
-  # Without monitoring_receivers: Ansible would stop at a Go template in it before preflight can explain the mistake.
+  # This entry point omits monitoring_receivers: argument validation would fail on a Go template in it before preflight can explain the mistake.
   preflight:
     short_description: Checks the settings and the alert receivers; changes nothing
     options: &settings

@@ -10,7 +10,7 @@ Receiver = dict[str, Any]
 
 #: Fields whose values are secret. That includes URLs: a webhook's path is its password.
 SECRET_FIELD = re.compile(r"url|key|token|pass|secret|credentials|http_headers|proxy_connect_header")
-#: Shorter parts of a secret are ordinary words, such as `api` or `hooks`.
+#: Parts of a secret that are shorter than this are not redacted, because they are ordinary words such as `api` or `hooks`.
 SHORTEST_PART = 6
 HIDDEN = "<secret>"
 
@@ -41,7 +41,7 @@ def redact(message: str, receiver: Receiver) -> str:
     for path, value in leaves(receiver):
         if isinstance(value, str) and value and SECRET_FIELD.search(path) and not path.endswith("_file"):
             secrets |= {value, json.dumps(value, ensure_ascii=False)[1:-1]}
-            rest = re.sub(r"^\w+://([^/@]*@)?[^/?]*", r"\1", value)  # the host name explains most errors, and stays
+            rest = re.sub(r"^\w+://([^/@]*@)?[^/?]*", r"\1", value)  # leave the host name readable: it explains most errors
             secrets |= {part for form in (rest, unquote(rest)) for part in re.findall(r"[\w.~+%-]+", form) if len(part) >= SHORTEST_PART}
     for secret in sorted(secrets, key=len, reverse=True):
         pattern = re.escape(secret) if len(secret) >= SHORTEST_PART else rf"(?<!\w){re.escape(secret)}(?!\w)"

@@ -106,7 +106,7 @@
   diff: false
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
-# No no_log, which would hide amtool's message. Everything secret in this file has passed amtool in the first task.
+# Omit no_log, which would hide amtool's error message. That message cannot quote a secret, because amtool has already accepted the receivers.
 - name: Configure Alertmanager's routes and receivers
   ansible.builtin.template:
     src: alertmanager.yml.j2

@@ -9,7 +9,7 @@
       holdfast-deploy monitoring -i {{ inventory_dir | quote }}
     quiet: true
 
-# Always in check mode: `changed` means that the two differ.
+# This task always runs in check mode, so `changed` means that the deployed file differs from the inventory.
 - name: Compare the deployed configuration with the inventory
   ansible.builtin.template:
     src: alertmanager.yml.j2

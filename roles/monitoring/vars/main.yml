@@ -26,7 +26,7 @@ __monitoring_all_receivers: >-
      + monitoring_receivers }}
 # File name -> text of the message templates: ours, then the user's.
 __monitoring_templates: "{{ {'holdfast.tmpl': lookup('ansible.builtin.template', 'holdfast.tmpl.j2')} | combine(__monitoring_checked.templates) }}"
-# In the order in which they start. `startup` files need a restart; the others are applied by a reload.
+# The daemons, in start order. A change to a `startup` file needs a restart; other files need only a reload.
 __monitoring_daemons:
   - unit: prometheus-blackbox-exporter
     ready: http://127.0.0.1:9115/-/healthy

@@ -11,7 +11,8 @@ from typing import Any
 Host = Mapping[str, Any]
 Hosts = Mapping[str, Host]
 Answers = Mapping[str, str]
-#: AP ignores clock readings that take over 125 ms, so it could not detect clock skew much beyond this.
+#: The longest supported round trip between zones. AP mode ignores clock readings that take over 125 ms, so it could not detect clock skew
+#: on a much slower link.
 MAX_ROUND_TRIP_MS = 100
 #: By how much a round trip may exceed the declared one without a warning.
 TOLERANCE_MS = 10
@@ -68,7 +69,7 @@ def address_problems(hosts: Hosts, name: str) -> list[str]:
 
 
 def _to_verify(hosts: Hosts) -> dict[str, Host]:
-    """A public address that Ansible is connected through needs no test."""
+    """The hosts behind NAT whose public address needs a test. An address that Ansible is connected through needs none."""
     return {name: host for name, host in hosts.items() if _behind_nat(host) and host["public_address"] != host["ssh_host"]}
 
 
@@ -80,9 +81,9 @@ def public_probes(hosts: Hosts) -> list[list[Any]]:
 
 
 def public_verdict(hosts: Hosts, answers: Answers) -> dict[str, list[str]]:
-    """`problems`, and the hosts that stay `unverified`.
+    """Evaluates the probes of the public addresses. Returns `problems`, and the hosts that stay `unverified`.
 
-    Silence is normal behind a jump host. It is a problem only if another edge of the region answers.
+    Getting no response is normal behind a jump host. It is a problem only if another edge of the region responds.
     """
 
     def answer(host: Host, port: str) -> str:
@@ -105,7 +106,10 @@ def public_verdict(hosts: Hosts, answers: Answers) -> dict[str, list[str]]:
 
 
 def ports(hosts: Hosts, name: str, firewalled: bool) -> list[dict[str, Any]]:
-    """The TCP ports that other hosts open to `name`. `firewalled` selects deployed hosts, or else those without our firewall."""
+    """The TCP ports of other hosts that the host `name` should be able to reach.
+
+    With `firewalled`, covers the deployed hosts; otherwise, the hosts that do not have Holdfast's firewall yet.
+    """
     source, found = hosts[name], {}
     for other, host in hosts.items():
         selected = host["deployed"] if firewalled else not host["firewalled"]
@@ -130,7 +134,10 @@ def zone_peers(hosts: Hosts, name: str) -> dict[str, list[Any]]:
 
 
 def distance(hosts: Hosts, measured: Mapping[str, Mapping[str, int]], declared: int, may_refuse: bool) -> dict[str, str]:
-    """A `refusal`, a `warning` or neither. Only a new deployment is refused: an existing one must stay repairable."""
+    """Checks the slowest round trip between zones, and returns a `refusal`, a `warning` or neither.
+
+    Only a new deployment is refused, because an existing one must stay repairable.
+    """
     links = [(min(ms, measured[peer].get(name, ms)), name, peer) for name in measured for peer, ms in measured[name].items()]
     slowest, *ends = max(links, default=(0, "", ""))
     found = f"The round trip between {' and '.join(sorted(ends))} is {slowest} ms"

@@ -24,7 +24,7 @@ SAMPLES, TIMEOUT_SECONDS = 5, 2
 
 
 def round_trip_ms(target: list[Any]) -> int | None:
-    """The fastest sample: load and packet loss only ever add time."""
+    """Returns the fastest of several TCP handshakes, because load and packet loss only ever add time."""
     samples = []
     with contextlib.suppress(OSError):
         for _ in range(SAMPLES):

@@ -25,7 +25,7 @@ state:
 
 def main() -> None:
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    # A test bind would always succeed, because role baseline sets ip_nonlocal_bind.
+    # Read the local addresses from the routing table. A test bind would always succeed, because role baseline sets ip_nonlocal_bind.
     local = re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())
     key = Path("/etc/ssh/ssh_host_ed25519_key.pub")
     state = {

@@ -16,7 +16,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
 
 from certificate_signing import CA_ARGUMENTS, Authority
 
-#: A supply is replaced when less than this part of it is left, so that most runs change nothing.
+#: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs change nothing.
 REFILL_BELOW = 7 / 8
 ARGUMENTS = CA_ARGUMENTS | {
     "directory": {"type": "str", "required": True},

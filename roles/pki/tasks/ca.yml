@@ -1,6 +1,6 @@
 # An existing CA is left alone, including the modes of its files, which Git does not preserve.
 - name: Create the CA on the control machine
-  delegate_to: localhost  # a play's `connection: local` would lose against ansible_connection in the inventory
+  delegate_to: localhost  # ansible_connection in the inventory would override a play's `connection: local`
   become: false
   when: __pki_new_ca_file is not file
   block:

@@ -1,4 +1,4 @@
-# The hosts hold the only copies, so that every operator's control machine sees the same certificates.
+# Certificates are stored only on the hosts, so that every operator's control machine sees the same ones.
 - name: Sign the certificates on the control machine
   pki_issue:
     directory: /etc/holdfast/tls

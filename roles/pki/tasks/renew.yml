@@ -26,7 +26,7 @@
   ansible.builtin.import_tasks: issue.yml
   vars: {__pki_stem: new}
 
-# The lock keeps the renewal timer out.
+# The lock keeps the renewal timer from running during the switch.
 - name: Switch to the new keys and certificates
   ansible.builtin.command: flock /etc/holdfast/tls sh -c 'mv new.key tls.key && mv new.crt tls.crt'
   args:

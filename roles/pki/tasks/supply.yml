@@ -1,4 +1,4 @@
-# After issue.yml has run on all hosts of the play. No host stores its own future certificates: a thief would get them with the keys.
+# Run after issue.yml has run on all hosts of the play. No host stores its own future certificates, because an intruder would get them together with their keys.
 - name: Store the other hosts' future certificates
   pki_supply:
     directory: /var/lib/holdfast-certificates
@@ -20,7 +20,7 @@
   loop: [renew.service, renew.timer, serve.service]
   register: __pki_units
 
-# On other hosts the supply changes only when they cease to be distributors.
+# On a host that is not a distributor, __pki_supplied is changed only if the host used to be one.
 - name: Start or stop the distributor
   ansible.builtin.systemd_service:
     name: holdfast-certificates-serve.service

@@ -22,7 +22,8 @@ from holdfast.nodes.status import majority
 
 #: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the others.
 STALE_SECONDS = 900
-#: A failover or restore after the last backup used epochs that no backup shows. Clients may still hold versions from them.
+#: How many region epochs a recovery skips. A failover or restore after the last backup may have used epochs that no backup shows, and
+#: clients may still hold versions from them.
 EPOCH_MARGIN = 10
 MORE_ADVICE = {"Empty": ", and that the hosts have their old names", "Damaged": ", or choose an earlier -e to=<time>"}
 Record = dict[str, Any]
@@ -30,7 +31,11 @@ Record = dict[str, Any]
 
 @dataclass(frozen=True)
 class Backup:
-    """`era` orders histories: a fence and the promotion after it may share an epoch. `ends` is the time of its newest data."""
+    """One node's backup. `ends` is the time of its newest data.
+
+    `era` is (region epoch, whether the node was voting), and sorts backups from oldest to newest. The epoch alone is not enough, because a
+    fence and the promotion after it may share one.
+    """
 
     region: str
     node: str
@@ -41,21 +46,25 @@ class Backup:
 
     @classmethod
     def of(cls, region: str, node: str, made: Mapping[str, Any], limit: float) -> Backup | None:
-        """None if the node had no identity or was being repaired, so that it may lack any write."""
+        """Builds a Backup from a backup set's metadata.
+
+        Returns None if the node had no guard or was being repaired: its backup may be missing writes.
+        """
         facts = made["facts"]
         guard = facts["guard"] or {}
         if guard.get("state") not in (*VOTING, FENCED):
             return None
         voting, primary = guard["state"] != "fenced", facts["role"] == "master"
-        # A replica or a fenced node is still backed up when its data has long stopped changing. The heartbeat stops with the data.
+        # Date a replica or a fenced node by its last heartbeat (`sentinel`), because its backups continue long after its data has stopped
+        # changing.
         ends = int(facts["sentinel"]) / 1000 if facts["sentinel"] and not (voting and primary) else made["moment"]
         return cls(region, node, (int(guard["region_epoch"]), voting), primary, min(ends, limit), facts["keys"])
 
 
 def recovery_progress(hosts: Sequence[Record]) -> Record:
-    """`hosts`: name, unused, and record (of an earlier run, or empty).
+    """Determines how far an earlier recovery got. Each of `hosts` has `name`, `unused`, and that run's `record`, which may be empty.
 
-    Returns "plan", of a run that has activated the region; "region", of one that has begun; and "used", hosts with other data.
+    Returns "plan" if that run activated the region, "region" if it began restoring one, and "used": the hosts that hold other data.
     """
     records = [host["record"] for host in hosts if host["record"]]
     plan: Record = next((record for record in records if record["activated"]), {})
@@ -77,7 +86,10 @@ def recovery_nodes(regions: Mapping[str, Record], without: object) -> list[Recor
 
 
 def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: str, without: object, begun_in: str) -> Record:
-    """`found`: the result of recovery_survey. Returns "refusal", or the plan, whose "lines" are for the operator."""
+    """Plans the recovery from `found`, the result of recovery_survey.
+
+    Returns either a "refusal", or the plan with "lines" to show to the operator.
+    """
     region_of = {node["host"]: name for name, region in regions.items() for node in region["nodes"]}
     known = {name for region in regions.values() for node in region["nodes"] for name in _names(node)}
     if unknown := [word for word in _words(without) if word not in known]:
@@ -120,7 +132,10 @@ def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: st
 
 
 def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Backup]:
-    """The recent backups of one region and era: the newest era that has a majority, from the primaries if both regions have one."""
+    """Selects the backups to restore: the recent ones of the newest era for which a majority of one region's nodes has a backup.
+
+    If both regions have such a majority, the primaries' backups are preferred.
+    """
     if not backups:
         return []
     _, newest = max((backup.era, backup.ends) for backup in backups)

@@ -40,7 +40,8 @@ backups:
     chosen is the first that covers to, or null. With them comes certificate: the edges' chain from an ACME server, or empty.
 """
 
-#: Larger snapshots are verified when they are restored: downloading them twice would delay the recovery.
+#: Snapshots up to this size are verified now. Larger ones are verified during the restore, because a second download would delay the
+#: recovery.
 CHECKED_BYTES = 64 << 20
 FACTS = ("guard", "role", "keys", "sentinel")
 CERTIFICATE = r"-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----\n"
@@ -54,12 +55,15 @@ Record = dict[str, Any]
 
 
 def download(repository: Any, snapshot: Record, verify: bool) -> tuple[list[Record], str]:
-    """The sets (app/src/holdfast/backup/sets.py), oldest first, and the certificate. Without `verify`, damaged packs are skipped."""
+    """Downloads a snapshot's backup sets (app/src/holdfast/backup/sets.py), oldest first, and the edge's certificate chain.
+
+    Without `verify`, damaged packs are skipped.
+    """
     store, found = os.path.commonpath(snapshot["paths"]), []
     size = snapshot.get("summary", {}).get("total_bytes_processed")  # restic before 0.17 does not report it
     wanted = store if verify and size is not None and size <= CHECKED_BYTES else f"{store}/sets"
     with tempfile.TemporaryDirectory(dir=repository.directory) as target:
-        try:  # `restic dump` would fetch one file after another
+        try:  # use `restic restore`, because `restic dump` would fetch one file at a time
             repository.run("restore", snapshot["id"], "--include", wanted, "--target", target)
         except Damaged:
             if verify:
@@ -80,7 +84,7 @@ def choose(repository: Any, snapshots: list[Record], to: str) -> Record:
     found = {"newest": sets[-1], "certificate": certificate}
     if to == "newest":
         return found | {"chosen": sets[-1]}
-    # The first snapshot after that time may have been collected before it.
+    # Try two snapshots: the first one uploaded after the target time may hold data that was collected before that time.
     later = [snapshot for snapshot in snapshots if seconds(snapshot["time"]) > seconds(to)][:2]
     covering = (made for snapshot in later for made in download(repository, snapshot, verify=True)[0] if made["moment"] >= seconds(to))
     return found | {"chosen": next(covering, None)}

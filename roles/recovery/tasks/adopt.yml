@@ -1,4 +1,4 @@
-# --confirm: Preflight found the other region's hosts empty, and its nodes may be loading their first sync.
+# --confirm is needed because the other region's nodes may be loading their first sync. It is safe, because Preflight found their hosts empty.
 - name: Activate the region at the new epoch
   ansible.builtin.command:
     argv: "{{ ['holdfast', 'region', 'adopt', '--epoch=' ~ recovery_plan.epoch, '--to=' ~ recovery_plan.to, '--confirm=' ~ recovery_plan.region,

@@ -1,4 +1,4 @@
-# Sets __recovery_host for `plan`. Changes nothing.
+# Sets __recovery_host, this host's state, for plan.yml. Changes nothing.
 - name: Read the recovery record
   ansible.builtin.import_tasks: read.yml
 

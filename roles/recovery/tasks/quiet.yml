@@ -1,4 +1,5 @@
-# Two deployments would both serve, and mix their snapshots under the same names. Setting up the hosts usually outlasts this wait.
+# Checks that the old deployment is really gone. Otherwise both would serve, and mix their snapshots under the same names. Setting up the hosts usually takes
+# longer than this wait.
 - name: Wait until a running deployment would have uploaded another backup
   ansible.builtin.wait_for:
     timeout: "{{ [__recovery_wait_seconds, 1] | max }}"

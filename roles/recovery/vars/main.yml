@@ -5,6 +5,6 @@ __recovery_progress: "{{ recovery_hosts | recovery_progress }}"
 # With rest:, the repositories are directories on the operations host. Otherwise the control machine reads them, because empty hosts have no restic.
 __recovery_is_local: "{{ recovery_access.repository is match('/') }}"
 
-# The longest backup_aof_minutes, and a margin.
+# The largest allowed backup_aof_minutes, in seconds, plus a margin.
 __recovery_interval_seconds: 310
 __recovery_wait_seconds: "{{ [recovery_plan.uploaded + __recovery_interval_seconds - now().timestamp(), __recovery_interval_seconds] | min | int }}"

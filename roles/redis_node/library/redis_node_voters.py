@@ -71,7 +71,10 @@ def read(answer: str) -> Said | None:
 
 
 def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool) -> Verdict:
-    """``guards`` has an entry for every node of the region, including ``node``. None means unreachable."""
+    """Decides whether ``node`` can be restarted without losing quorum.
+
+    ``guards`` has an entry for every node of the region, including ``node``. None means unreachable.
+    """
     needed = len(guards) // 2 + 1
     votes = {name: one for name, one in guards.items() if one and one.state in VOTING and one.node == name}
     top, count = max(Counter((one.region, one.region_epoch) for one in votes.values()).items(), key=lambda i: i[1], default=(("", ""), 0))

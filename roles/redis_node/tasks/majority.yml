@@ -3,7 +3,7 @@
   register: __redis_node_running
   changed_when: false
 
-# An open port is not enough: a recovering, fenced or unconfirmed node does not vote.
+# Check the guards, not just the ports: a recovering, fenced or unconfirmed node accepts connections, but does not vote.
 - name: Wait for quorum among the other nodes
   redis_node_voters:
     node: "{{ node.name }}"

@@ -6,7 +6,7 @@ from typing import Any
 
 
 def region_unreplicated(export: str, replay: str = "") -> dict[str, int]:
-    """From the output of `holdfast region compare` and of `holdfast region replay`; each is empty if it did not run.
+    """Counts the writes in the output of `holdfast region compare` and `holdfast region replay`. Either is empty if it did not run.
 
     found = recovered + left. Conflicts are among those left, and include keys that changed between the export and the replay.
     """

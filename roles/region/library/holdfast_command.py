@@ -51,7 +51,10 @@ def run(command: list[str], seconds: float) -> dict[str, Any]:
 
 
 def programs(running: list[str], service: str) -> Iterator[list[str]]:
-    """A running instance is faster than a new container, and remembers the replicas' last heartbeats."""
+    """Yields the commands that can run `holdfast`, best first.
+
+    A running instance is preferred: it is faster than a new container, and remembers the replicas' last heartbeats.
+    """
     for pattern in [re.escape(service)] if service else [r"app_cp_\d+", r"app_ap_\d+"]:
         yield from (["docker", "exec", name, "holdfast"] for name in sorted(running) if re.fullmatch(pattern, name))
     yield [*TEMPORARY, service or "app_cp_1"]

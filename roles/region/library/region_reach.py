@@ -60,7 +60,8 @@ def greets(address: str, port: int, seconds: float) -> bool:
 
 def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float) -> bool:
     """Like ``greets``, but over a new ssh connection through the proxy. Disconnects before authentication."""
-    # Not -v, which ssh passes on to the jump connection, whose banner would then match. An option's first value wins.
+    # Use LogLevel instead of -v: ssh passes -v on to the jump connection, and the jump host's banner would then match. These options come
+    # first, because ssh uses an option's first value.
     options = ["LogLevel=DEBUG1", "BatchMode=yes", "ControlMaster=no", "ControlPath=none", "PreferredAuthentications=none"]
     command = ["ssh", *(f"-o{option}" for option in options), *arguments, *(["-p", str(port)] if port else []), address, "true"]
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)

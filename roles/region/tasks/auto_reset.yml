@@ -1,4 +1,4 @@
-# In the active region, once the other one is its standby: ends a claim at the witness, whether its takeover was completed or abandoned.
+# Clears the takeover claim at the witness, whether the takeover was completed or abandoned. Run in the active region, once the other region is its standby.
 - name: Read the state of automatic failover
   ansible.builtin.import_tasks: auto.yml
 

@@ -1,7 +1,7 @@
 # Starts a fenced, lost or isolated region, keeps it fenced, and exports its unreplicated writes.
 - name: Fence the nodes before they become reachable
   ansible.builtin.import_tasks: fence.yml
-  vars: {__region_fence_seconds: 120}  # the other region serves, and a host that has just started is busy
+  vars: {__region_fence_seconds: 120}  # a longer timeout: a host that has just started is busy, and the other region serves meanwhile
 
 - name: Start the region
   ansible.builtin.import_tasks: start.yml

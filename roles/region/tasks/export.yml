@@ -36,7 +36,7 @@
       nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since) or -e replay=none.
     quiet: true
   vars:
-    # Writes by drills need no decision.
+    # Writes made by drills are not counted, because the operator need not decide whether to replay them.
     __region_found: "{{ (__region_compared.stdout_lines | default(['{}']) | last | from_json).found | default({}) }}"
     __region_counts: "{{ __region_found.values() | map('dict2items') | flatten | selectattr('key', 'in', ['safe', 'conflict', 'undone']) | list }}"
     __region_lost: "{{ __region_counts | map(attribute='value') | sum }}"

@@ -1,4 +1,4 @@
-# The precondition of a switchover.
+# Checks that only this region is active, which a switchover requires.
 - name: Read the status of both regions
   ansible.builtin.import_tasks: observe.yml
 

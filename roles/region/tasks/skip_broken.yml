@@ -1,4 +1,5 @@
-# A disaster runbook's first contact, in phase 1. A host without Docker or disk space counts as down, so that `without` gets the run past it.
+# The first step of a disaster runbook that contacts hosts. A host without Docker or disk space counts as down, so that the operator can exclude it with `-e
+# without=`.
 - name: Skip the hosts that are down
   ansible.builtin.import_tasks: skip_down.yml
 

@@ -1,4 +1,4 @@
-# Drops the hosts that do not accept SSH from the run. They cost one short timeout together, instead of Ansible's own at each contact.
+# Drops the hosts that do not accept SSH from the run. That costs one short timeout in total, instead of Ansible's connection timeout at each attempt.
 - name: Probe the hosts in parallel
   ansible.builtin.import_tasks: answers.yml
   run_once: true

@@ -1,7 +1,7 @@
 # Hands a planned switchover to this region's hosts. Once all workers run, they need no control machine: see holdfast/region/switchover.py.
 - name: Start the switchover worker
   ansible.builtin.command:
-    # With the user and credentials of the nodes, whose roles it changes.
+    # The worker runs with the nodes' user and credentials, because it changes their replication roles.
     cmd: >-
       docker compose run --detach --name switchover --no-deps --user 10002:10002
       --volume /etc/holdfast/redis:/host/redis --volume /etc/holdfast/tls/redis_node:/host/tls:ro

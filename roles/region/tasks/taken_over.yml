@@ -7,7 +7,7 @@
   until: __region_owner.stdout == region
   retries: "{{ region_takeover_seconds | int }}"
   delay: 1
-  failed_when: false  # the next tasks show why not
+  failed_when: false  # the next tasks report why the region was not promoted
 
 - name: Explain why nothing took over
   when: __region_owner.stdout != region

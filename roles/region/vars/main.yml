@@ -1,5 +1,5 @@
 __region_fence: [region, fence, "--epoch={{ region_epoch | int }}", "--reason={{ region_reason }}"]
-# Short, so that a hung host does not prolong the outage.
+# The timeout for fencing. It is short, so that a hung host does not prolong the outage.
 __region_fence_seconds: 20
 __region_open_plan: [region, open]
 __region_open: >-
@@ -13,7 +13,7 @@ __region_promote: >-
 # The hosts to probe for SSH. __region_ssh_routes has [address, port (0: ssh's default), Ansible's ssh options] for each.
 __region_ssh_hosts: "{{ ansible_play_hosts }}"
 __region_ssh_seconds: 2
-# For skip_down. Other kinds of connection cannot be probed.
+# The hosts that skip_down.yml probes. Only those with an SSH connection can be probed.
 __region_wanted: "{{ ansible_play_hosts | union(region_probe_hosts) }}"
 __region_probed: >-
   {{ __region_wanted | zip(__region_wanted | map('extract', hostvars) | map(attribute='ansible_connection', default='ssh'))

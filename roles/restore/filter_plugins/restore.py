@@ -13,14 +13,17 @@ UPLOAD_DELAY_SECONDS = 60
 
 
 def restore_outdated(backups: list[dict[str, Any]], to: str) -> list[dict[str, Any]]:
-    """Those of ``backups`` (host, node, at) that may end before ``to``. None for `newest`, or for the future, which no backup helps."""
+    """Returns the ``backups`` (host, node, at) whose data may end before ``to``.
+
+    The list is empty if ``to`` is `newest`, or is in the future, where a fresh backup would not help.
+    """
     if to == "newest" or (wanted := datetime.fromisoformat(to).timestamp()) > time.time():
         return []
     return [backup for backup in backups if _seconds(backup["at"]) < wanted + UPLOAD_DELAY_SECONDS]
 
 
 def _seconds(stamp: str) -> float:
-    """Hosts write the times of their own snapshots: one that cannot be read counts as old."""
+    """Parses a snapshot's timestamp. Hosts can write any value there, so an invalid one returns 0 and counts as old."""
     with contextlib.suppress(ValueError, OverflowError):
         return datetime.fromisoformat(stamp).timestamp()
     return 0.0

@@ -153,7 +153,7 @@ class Find:
                 return self.existing() | {"fresh_backup": taken > 0}
             except TooRecent as refusal:
                 self.back_up(otherwise=refusal.fix)
-                if self.check_mode:  # the newest backup stands in for its size and epoch
+                if self.check_mode:  # no backup was taken, so estimate size and epoch from the newest one
                     newest = Find(self.wanted | {"to": "newest"}, check_mode=True).existing()
                     return newest | {"moment": self.to, "fresh_backup": True}
         return self.existing() | {"fresh_backup": True}
@@ -168,7 +168,7 @@ class Find:
         return TooRecent if self.to != "newest" and newest < seconds(self.to) <= time.time() else Refused
 
     def back_up(self, otherwise: str) -> None:
-        """In check mode it only checks that a backup could be taken."""
+        """Takes a fresh backup of the node. In check mode, only checks that one could be taken."""
         unit = ["systemctl", "start", f"holdfast-backup@{self.node}"]
         # The unit also uploads, which can block for hours. A restore from the local store only needs to collect.
         collect = ["docker", "exec", f"backup_{self.node}", "holdfast", "backup", "collect", self.node]

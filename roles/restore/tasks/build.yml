@@ -1,4 +1,4 @@
-# Small downloads wait for round trips, so they run in parallel. Large ones would only take more memory.
+# Run small downloads in parallel, because latency dominates their time. For large ones, that would only use more memory.
 - name: Download the backups from the repository
   ansible.builtin.command:
     argv: "{{ ['xargs', '--max-lines=1', '--max-procs=' ~ (3 if __restore_small else 1)] + __restore_restic }}"

@@ -17,7 +17,7 @@
       loop_control:
         label: "{{ item.0.node }}{{ item.1 }}"
 
-    # A snapshot holds three days of base files and writes, which can be many times the node's data.
+    # Download only the files that are needed: a snapshot holds three days of base files and writes, which can be many times the node's data.
     - name: Build the data directories from the files that the target time needs
       ansible.builtin.import_tasks: build.yml
       vars:
@@ -47,7 +47,7 @@
         label: "{{ item.node }}"
       when: not ansible_check_mode
 
-    # Without it a node refuses to start on an empty directory.
+    # Without this marker, a node refuses to start on an empty directory.
     - name: Mark the empty directories as new
       ansible.builtin.copy:
         content: ""
@@ -96,4 +96,4 @@
           {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
           This run stopped no node and swapped no data, and the staged files were removed. Fix the cause and run again. If an earlier run was interrupted,
           the nodes are as it left them.
-      when: ansible_failed_task is defined  # any_errors_fatal also sends the other hosts here
+      when: ansible_failed_task is defined  # skip hosts that did not fail: any_errors_fatal runs the rescue on them too

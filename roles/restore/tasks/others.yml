@@ -33,5 +33,5 @@
   loop_control:
     label: "{{ item.node }}"
   vars:
-    # Not the highest epoch of any node, which may be the one at which the other region was fenced.
+    # Use the serving epoch. The highest epoch of any node may be the one at which the other region was fenced.
     __restore_epoch: "{{ (__restore_region.stdout | from_json).serving_epoch }}"

@@ -1,4 +1,5 @@
-# For a restore from the repository on another host: each of restore_backups that is too old for restore_to is taken again, on its node's host.
+# Takes a fresh backup, on the node's own host, for each of restore_backups that is too old for restore_to. Used before another host restores from the
+# repository.
 - name: Show which nodes need a fresh backup
   ansible.builtin.debug:
     msg: >-

@@ -56,7 +56,10 @@ def _is_adopted(node: dict[str, Any], adopt: int) -> bool:
 
 
 def _is_settled(status: dict[str, Any], adopt: int) -> bool:
-    """Whether `holdfast region adopt` finished. Promoted nodes only show that it began: if it missed one, no restored key is readable."""
+    """Whether `holdfast region adopt` has finished.
+
+    Promoted nodes show only that the command began. If it missed a node, no restored key is readable.
+    """
     members = [node for node in _own_primaries(status) if node.get("state") == "member" and int(node["region_epoch"]) == adopt]
     return restore_region_serves(status) and bool(members)
 
@@ -177,7 +180,7 @@ def _epochs(begun: dict[str, Any], status: dict[str, Any], voting: bool, adopted
     nodes = (*status["nodes"].values(), *status["peers"].values())
     if adopted or any(n.get("history") == n.get("region_epoch") == adopt and n["region"] == status["region"] for n in nodes):
         return fence, adopt
-    if voting:  # it was unfenced, so this fence is used up
+    if voting:  # the fence was lifted, so its epoch cannot be used again
         fence = seen + 1
     return fence, max(adopt, seen + 1, fence + 1)
 

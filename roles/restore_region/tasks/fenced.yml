@@ -12,7 +12,7 @@
     __restore_region_seen: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_status') | map(attribute='stdout') | map('from_json') | list }}"
   when: not ansible_check_mode
 
-# Otherwise a missed node would stay at a lower epoch than the others, and would have to be wiped.
+# Fence again before lifting the fence. A node that the fence missed would stay at a lower epoch than the others, and would have to be wiped.
 - name: Complete the fence so that it can be lifted everywhere
   ansible.builtin.include_role: {name: region, tasks_from: fence}
   when: not ansible_check_mode and __restore_region_unfenced | length > 0

@@ -11,4 +11,4 @@
       {{ ansible_failed_task.name }}: {{ ansible_failed_result.msg | default('') }}
       {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
       The staged data was removed, and no node was touched.
-  when: ansible_failed_task is defined  # any_errors_fatal also sends the other hosts here
+  when: ansible_failed_task is defined  # skip hosts that did not fail: any_errors_fatal runs the rescue on them too

@@ -48,4 +48,4 @@
 
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
-  when: __restore_region_side == 'restored'  # without may name hosts, and the standby has other ones
+  when: __restore_region_side == 'restored'  # `without` may name hosts of the restored region, which the standby does not have

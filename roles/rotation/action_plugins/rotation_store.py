@@ -62,7 +62,7 @@ KINDS = {
 #: Secrets for which hosts accept a second value during a rotation.
 OVERLAPPING = KINDS["redis"] + KINDS["secret_key"]
 TOKENS = "app_api_tokens"
-#: The one token that a vault holds in the clear. Older vaults lack it.
+#: The only API token that the vault stores as a value, not just as a hash. Older vaults lack it.
 DRILL_TOKEN = "vault_drill_token"  # noqa: S105 - a variable's name
 OLD = ".old"
 ROTATION = "rotation"
@@ -152,7 +152,7 @@ class VaultStore:
     def __init__(self, vault: Vault, names: dict[str, str]) -> None:
         self.vault, self.names = vault, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
         self.all: Store = {}
-        vault.key()  # refuse in preflight, not at the first write
+        vault.key()  # if the vault has no usable password, fail in preflight, not at the first write
 
     def read(self) -> Store:
         self.all = yaml.safe_load(self.vault.normalized()) or {}

@@ -27,7 +27,7 @@
     url: "{{ item.0 }}/read/rotation"
     headers: {Authorization: "Bearer {{ item.1.value }}"}
     ca_path: "{{ rotation_ca_file }}"
-    status_code: "{{ [401] if item.1.old else [200, 403, 404, 503] }}"  # 403: limited to other keys
+    status_code: "{{ [401] if item.1.old else [200, 403, 404, 503] }}"  # 403: the token is valid, but limited to other keys
     use_proxy: false
   loop: "{{ rotation_urls | product(__rotation_tokens) }}"
   loop_control:

@@ -5,7 +5,7 @@
     stdin: "{{ __slow_input | to_json }}"
   register: __slow_planned
   changed_when: false
-  failed_when: false  # the next task says why not
+  failed_when: false  # the next task reports the error
   check_mode: false
   delegate_to: localhost
   become: false

@@ -23,7 +23,9 @@ def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
 
 
 def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any]:
-    """``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".
+    """Selects the hosts to update.
+
+    ``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".
 
     An interrupted run leaves markers on its unfinished hosts. If there are any, only those are selected: one may be out of service, and no
     other host may be drained until it is back.

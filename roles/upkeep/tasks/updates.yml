@@ -9,7 +9,7 @@
   retries: 2
   delay: 5
 
-# The module does not name the packages.
+# Use apt-get, because the apt module does not return the names of the packages.
 - name: List pending updates  # noqa: command-instead-of-module
   ansible.builtin.command: apt-get --simulate --quiet dist-upgrade
   register: __upkeep_upgrade

@@ -1,5 +1,5 @@
-# Names the unfinished maintenance on this host. It keeps a resumed run from mistaking a replacement for the old machine, and makes it
-# return a drained host to service.
+# The file that names the unfinished maintenance on this host. With it, a resumed run does not mistake a replacement for the old machine, and returns a drained
+# host to service.
 __upkeep_marker: /etc/holdfast/upkeep
 
 # For replacement.yml: each reachable host's deployment state, and the active region according to the nodes.

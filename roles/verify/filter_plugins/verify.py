@@ -9,7 +9,8 @@ from typing import Any
 
 SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High availability")
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
-#: An item's ID is its original title, which inventories (verify_accepted) and readers of the JSON report rely on. ID -> displayed title.
+#: Checklist item ID -> displayed title. The IDs are the original titles and must not change: inventories (verify_accepted) and readers of
+#: the JSON report rely on them.
 TITLES = {
     "No Redis user without a password": "Every Redis user has a password",
     "Secrets are files of one user, shown nowhere": "Secret files are private and not exposed by docker inspect",
@@ -112,7 +113,7 @@ def host_look(variables: dict[str, Any]) -> dict[str, Any]:
 
 
 def image_item(result: dict[str, Any]) -> dict[str, Any]:
-    """An item from what images/files/inspect.sh printed about one image."""
+    """Builds the checklist item for one image from the output of images/files/inspect.sh."""
     name, lines = result["item"]["key"], result.get("stdout_lines") or []
     pending = [line.split("\t")[1] for line in lines if line.startswith("pending\t")]
     packages = sum(line.startswith("deb\t") for line in lines)
@@ -128,7 +129,10 @@ def image_item(result: dict[str, Any]) -> dict[str, Any]:
 
 
 def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict[str, Any]]:
-    """`backups`: verify_recovery. `listed`: the result of listing the newest snapshot of the inventory."""
+    """Builds the checklist items on whether the deployment could be recovered from its backups.
+
+    `backups` is the variable verify_recovery. `listed` is the result of listing the newest snapshot of the inventory.
+    """
 
     def item(title: str, problem: str, evidence: str) -> dict[str, Any]:
         return {"section": "Data persistence", "item": title, "passed": not problem, "pending": True, "evidence": problem or evidence}
@@ -150,7 +154,7 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
 
 
 def _record(path: Path) -> dict[str, Any]:
-    """A damaged record counts as a drill that did not pass."""
+    """Reads a run record. A damaged record counts as a drill that did not pass."""
     try:
         return dict(json.loads(path.read_text()))
     except (OSError, ValueError, TypeError):
@@ -158,7 +162,7 @@ def _record(path: Path) -> dict[str, Any]:
 
 
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
-    """The newest passed drill must be recent: a failover or, without a standby, a zone drill."""
+    """Builds the checklist item that requires a recent passed drill: a failover or, without a standby, a zone drill."""
     runbook = "dr_failover" if has_standby else "zone_drill"
     records = [_record(path) for path in Path(evidence).glob(f"*-{runbook}/record.json")]
     passed = [

@@ -33,7 +33,7 @@ items: {type: list, returned: always, description: "Dictionaries with section, i
 
 SECRETS = ("/etc/holdfast/app/secrets/*", "/etc/holdfast/redis/*/secrets/*")
 PLACEHOLDER = re.compile(r"change.?me|placeholder|example|^secret|^password", re.IGNORECASE)
-#: A request's deadline should be this many round trips between zones, for it may need two phases and a flush to disk.
+#: A request's deadline should allow this many round trips between zones, because it may need two phases and an fsync.
 ROUND_TRIPS = 4
 AUDIT_LOG = Path("/var/log/holdfast/audit.jsonl")
 AUDIT_RULES = Path("/etc/audit/rules.d/60-holdfast.rules")
@@ -47,7 +47,7 @@ RECENT_SEC = 120
 
 
 class Unknown(Exception):
-    """A check could not be made; the text is the evidence."""
+    """A check could not run. The message is shown as the item's evidence."""
 
 
 def output(*command: str) -> str:
@@ -61,7 +61,7 @@ def output(*command: str) -> str:
 
 
 class Host:
-    """Each public method is a check: (passed, evidence). ``None`` for passed: does not apply here."""
+    """The checks of one host. Each public method returns (passed, evidence), where passed is ``None`` if the check does not apply."""
 
     def __init__(self, keeps_time: bool, owns_kernel: bool) -> None:
         self.keeps_time, self.owns_kernel = keeps_time, owns_kernel
@@ -230,7 +230,7 @@ class Host:
 
     def ssh(self) -> tuple[bool | None, str]:
         settings = dict(line.split(" ", 1) for line in output("sshd", "-T").splitlines() if " " in line)
-        # Root may log in by key only where role baseline has decided so. `sshd -T` may use the old name of that value.
+        # Accept root login by key only if role baseline configured it. `sshd -T` may print prohibit-password as without-password.
         ours = Path("/etc/ssh/sshd_config.d/10-holdfast.conf")
         keeps_root = ours.is_file() and "PermitRootLogin prohibit-password" in ours.read_text().splitlines()
         root = settings.get("permitrootlogin", "")
@@ -248,7 +248,10 @@ class Host:
         return True, "unattended upgrades are enabled"
 
     def engine_current(self) -> tuple[bool | None, str]:
-        """Debian upgrades Docker without restarting it. Check the binary, because a Debian patch does not change Docker's version."""
+        """Checks that the running Docker daemon is the installed one, because Debian upgrades Docker without restarting it.
+
+        Looks at the binary, because a Debian patch does not change Docker's version.
+        """
         if not ENGINE_PID.exists():
             return None, "no engine runs"
         program = os.readlink(f"/proc/{int(ENGINE_PID.read_text())}/exe")
@@ -324,14 +327,14 @@ def _tail(path: Path) -> list[str]:
         return file.read().decode(errors="replace").splitlines()
 
 
-#: section, item, check; in the order of the table.
+#: (section, item ID, check), in the order of the printed checklist.
 CHECKS = [
     ("Security", "The secret key is not a default", Host.secret_key),
     ("Security", "No Redis user without a password", Host.redis_users),
     ("Security", "Secrets are files of one user, shown nowhere", Host.secrets_hidden),
     ("Security", "Containers have no privileges", Host.privileges),
     ("Security", "The firewall denies by default", Host.firewall),
-    ("Security", "SSH takes keys only, not root's", Host.ssh),  # verify_accepted refers to items by name
+    ("Security", "SSH takes keys only, not root's", Host.ssh),  # do not reword: verify_accepted refers to items by this text
     ("Security", "Security updates install themselves", Host.updates),
     ("Security", "Docker runs with its updates", Host.engine_current),
     ("Security", "Certificates are in time", Host.certificates),

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-#: Has known vulnerabilities. With an empty database the scanner reports success, so every scan must find this one.
+#: A package with known vulnerabilities, which every scan must report. Otherwise a scanner with an empty database would pass.
 CANARY = ("pyyaml", "5.1")
 Package = tuple[str, str]
 
@@ -46,10 +46,13 @@ def item(evidence: str, passed: bool = False, warning: bool = False) -> dict[str
 
 
 def check(listing: dict[str, Any], scanner: str, database: str, ignored: list[str]) -> dict[str, Any]:
-    """`listing`: the result of the task that lists the containers' .dist-info directories."""
+    """Scans the packages, and returns the checklist item.
+
+    `listing`: the result of the task that lists the containers' .dist-info directories.
+    """
     if not shutil.which(scanner):
         return item(f"NOT SCANNED: install {scanner} on the control machine; see docs/security.md", warning=True)
-    # The service itself does not come from the package index, where its name may belong to another project.
+    # Skip the holdfast package: it does not come from PyPI, where its name may belong to another project.
     packages = set(re.findall(r"/(?!holdfast-)([^/-]+)-([^/]+)\.dist-info", listing["stdout"]))
     if listing["rc"] != 0 or not packages:
         return item(f"NOT SCANNED: {listing['stderr'][-200:] or 'no app container is running'}; run holdfast health")

@@ -1,4 +1,4 @@
-# From the containers, because the lock file may name an image that is not rolled out yet.
+# Read the packages from the running containers, because the lock file may name an image that is not rolled out yet.
 - name: List the Python packages of each running app image
   ansible.builtin.shell: |
     set -e -o pipefail
@@ -10,7 +10,7 @@
     executable: /bin/bash
   register: __verify_listing
   changed_when: false
-  failed_when: false  # fails its item, with the reason as evidence
+  failed_when: false  # an error fails the checklist item, with the reason as evidence
   check_mode: false
 
 - name: Scan the Python packages

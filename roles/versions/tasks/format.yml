@@ -1,4 +1,4 @@
-# Changes nothing on hosts.
+# Records the data format in versions.lock.yml. Changes nothing on hosts.
 - name: Record the data format
   ansible.builtin.copy:
     content: "{{ __versions_text }}"

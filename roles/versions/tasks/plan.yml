@@ -3,7 +3,8 @@
 - name: Resolve the host's target version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 
-# A rollout skips unchanged edges and instances, and its automatic rollback would be refused if the running image lacks the backend.
+# A rollout cannot enable the state backend: it skips unchanged edges and instances, and its automatic rollback would be refused if the running image lacks the
+# backend.
 - name: Check that this run does not turn on the state backend
   ansible.builtin.assert:
     that: __app_version.given.tfstate | default(true) or not __app_version.wanted.tfstate

@@ -3,7 +3,7 @@
   ansible.builtin.copy:
     content: "{{ __versions_text }}"
     dest: "{{ versions_file }}"
-    mode: "{{ omit if versions_file is file else '0644' }}"  # a clone's mode follows its owner's umask
+    mode: "{{ omit if versions_file is file else '0644' }}"  # keep the existing mode, which in a Git clone depends on the umask
   vars:
     __versions_now: "{{ versions_known | versions_recorded(__versions_noted | default(versions_running), now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ')) }}"
   delegate_to: localhost

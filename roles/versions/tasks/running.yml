@@ -1,4 +1,4 @@
-# For runbooks that restart the app instances: they must not bring a new version without a canary. Changes nothing.
+# Keeps runbooks that restart the app instances from deploying a new version without a canary. Changes nothing.
 - name: Read the running version
   ansible.builtin.import_tasks: look.yml
 

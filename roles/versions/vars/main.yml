@@ -20,12 +20,12 @@ __versions_lines: >-
   {%- endif -%}
   {{ lines }}
 
-# The file is an inventory without hosts, so that older releases ignore it.
+# versions.lock.yml has the form of an inventory without hosts, so that older releases ignore it.
 __versions_header: |
   # Version history with rollbacks, newest first. Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
 __versions_text: >-
   {{ __versions_header ~ {'versions': {'vars': __versions_format | combine({'known': __versions_now})}} | to_nice_yaml(indent=2, sort_keys=false) }}
-# Omitted at 1, so that an upgrade leaves the file as it is.
+# Omit data_format when it is 1, so that an upgrade does not change versions.lock.yml.
 __versions_format: "{{ {'data_format': versions_data_format | int} if versions_data_format | int > 1 else {} }}"
 
 # The reason for a rollback: the operator's, else the regression that the probe measured.
