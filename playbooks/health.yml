@@ -18,7 +18,7 @@
 
     - name: Skip the hosts that are down
       ansible.builtin.import_role: {name: region, tasks_from: skip_down}
-      ignore_unreachable: true  # they become findings, and must not change the exit code
+      ignore_unreachable: true  # unreachable hosts are reported as findings, and must not change Ansible's exit code
 
     - name: Run holdfast health
       when: inventory_hostname not in __region_down
@@ -77,7 +77,7 @@
         HOLDFAST_DEPLOYMENT: "{{ {'command': health_any.playbook_command} | to_json }}"
       register: health_report
       changed_when: false
-      failed_when: false  # the next task fails, with the reason that no_log would hide here
+      failed_when: false  # the next task reports a failure, because no_log would hide its reason here
       check_mode: false
       no_log: true  # the input contains a password
 

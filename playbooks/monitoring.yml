@@ -6,7 +6,7 @@
   become: true
   tags: [exporters, monitoring]
   tasks:
-    # Before the role's argument validation, which cannot explain a Go template in a receiver.
+    # Run this before the role's argument validation, which gives no useful error for a Go template in a receiver.
     - name: Check the monitors' settings
       ansible.builtin.include_role:
         name: monitoring

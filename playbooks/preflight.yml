@@ -1,6 +1,6 @@
 # Changes nothing. An invalid variable on any host stops the whole run; an unreachable host is reported and skipped.
 - name: Show the topology
-  hosts: zones:operations:all[0]  # all[0] reports an inventory that has neither group
+  hosts: zones:operations:all[0]  # all[0] makes the play run, and report the error, if the inventory has neither group
   gather_facts: false
   tags: always
   vars_files: [vars/shape.yml]
@@ -51,7 +51,7 @@
   tags: always
   vars_files: [vars/reached.yml]
   vars:
-    # An unrecognized string would count as false, and a string instead of a list would be split into characters.
+    # Check these variables' types: an unrecognized string would count as false, and a string instead of a list would be split into characters.
     switches:
       - acme_accepts_terms
       - app_audit_pseudonymise
@@ -142,7 +142,8 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
     - name: Run preflight checks for baseline
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
-    # --limit may select only new hosts. Compare them with the host that builds the images, and that host with one that runs them.
+    # --limit may select only new hosts, so compare their architecture with that of the operations host, which builds the images. If only the operations host is
+    # selected, compare it with a zone host, which runs them.
     - name: Read the CPU architecture of a host outside the limit
       ansible.builtin.command: uname --machine
       delegate_to: "{{ item }}"

@@ -57,7 +57,7 @@
       loop: "{{ names }}"
       run_once: true
 
-    # Existing tokens would be reused, so staging's admin token would also work in production.
+    # Inventories that shared a state directory would reuse its tokens, so staging's admin token would also work in production.
     - name: Check that no other inventory uses the state directory
       ansible.builtin.assert:
         that: not in_use or owner == inventory_dir | realpath

@@ -61,7 +61,7 @@
         - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
         - ansible_play_hosts | map('extract', hostvars, '__redis_node_unused') is all
 
-# After the checks above: hosts that are refused there, and then recovered, must not count as a new deployment.
+# Keep this play after the checks above. Otherwise empty hosts that fail them, and are then recovered from backups, would get a new deployment's data format.
 - name: Detect the data format
   hosts: zones
   gather_facts: false
@@ -79,7 +79,7 @@
         - __data_format_found | int != data_format_recorded | int
         - groups.zones | difference(ansible_play_hosts) | length == 0 and not ansible_check_mode
 
-# This comes first because other nodes cannot restart without the new node's vote. If no active region is known, all nodes are new.
+# Join new nodes before any other node restarts, because the quorum needs their votes during a restart. If no active region is known, all nodes are new.
 - name: Join new nodes to the quorum
   hosts: zones
   gather_facts: false
@@ -136,7 +136,7 @@
   become: true
   tags: [app]
   tasks:
-    # The replication roles were read by the first play, and again wherever a node was started.
+    # __redis_node_roles is up to date: the first play read it, and it was read again on every host that started a node.
     - name: Assign identities to new nodes
       ansible.builtin.include_role: {name: app, tasks_from: bootstrap}
       when: __redis_node_roles.values() | unique == ['primary']
@@ -158,7 +158,7 @@
   tasks:
     - name: Record the version for rollback
       ansible.builtin.import_role: {name: versions, tasks_from: note}
-      when: ansible_limit is not defined and not ansible_check_mode  # all hosts must run this version; in check mode, new hosts have no Docker
+      when: ansible_limit is not defined and not ansible_check_mode  # record the version only if all hosts run it; in check mode, new hosts have no Docker
 
     - name: Record the checkout with its version history
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}

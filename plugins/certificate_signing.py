@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 DAY = 86400
-#: Peers and clients whose clocks are behind must accept a new certificate at once.
+#: Certificates are backdated by this much, so that peers and clients whose clocks are behind accept them at once.
 BACKDATE = DAY
 #: Caps the supply of pre-signed renewals when the certificate lifetime is very short.
 MAX_RENEWALS = 250

@@ -100,7 +100,9 @@
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars:
         evidence_undo:
-          - {role: evidence, tasks_from: deployed}  # runs last, or other checkouts would wait for lock files that are never committed
+          # This undo step runs last, to record the restored lock files. Otherwise other checkouts would be refused for lacking changes that are never
+          # committed.
+          - {role: evidence, tasks_from: deployed}
           - {role: images, tasks_from: record, vars: {images_recorded: "{{ __versions_from }}"}}
           - {role: versions, tasks_from: leave, vars: {versions_running: "{{ __versions_to }}"}}
       when: __versions_any and not ansible_check_mode

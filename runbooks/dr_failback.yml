@@ -79,7 +79,8 @@
     - name: Share the epoch with the other hosts
       ansible.builtin.set_fact:
         serving_epoch: "{{ __region_seen.epoch }}"
-        # Whether the hosts run the switchover. The control machine does it for an older release, or if an interrupted run left a fence.
+        # Whether the hosts carry out the switchover themselves. The control machine does it instead if they run an older release, or if an interrupted run left
+        # a node fenced.
         by_workers: "{{ __region_switchover_supported and 'fenced' not in __region_seen.nodes.values() | map(attribute='state', default='') }}"
       delegate_to: localhost
       delegate_facts: true

@@ -43,7 +43,7 @@
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
-      vars: {region_probe_hosts: []}  # a monitor may be in the lost region, and clients are waiting
+      vars: {region_probe_hosts: []}  # probe no further hosts: a monitor may be in the lost region, and clients are waiting
 
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -89,7 +89,7 @@
     - name: Share the plan with the other hosts
       ansible.builtin.set_fact:
         plan: "{{ {'epoch': 0, 'loss': [], 'behind': []} if failover_by_itself else __region_plan }}"
-        # With an armed witness, the old region's leases take the place of a fence.
+        # Whether to claim the armed witness. Fencing is then optional, because the old region stops serving when its leases expire.
         claims: "{{ __region_auto.claimable | default(false) and accept_unfenced | default('') == '' }}"
       delegate_to: localhost
       delegate_facts: true

@@ -75,7 +75,8 @@
           - "Export unreplicated writes from {{ to }}, then OVERWRITE its data with that of {{ region_other }}"
           - "{{ region_other }} stays active"
 
-# After an automatic failover or an interrupted switchover, DNS still records the old region. With rfc2136, clients are waiting for this.
+# After an automatic failover or an interrupted switchover, DNS still records the old region. With the rfc2136 provider, clients are sent to the old region
+# until this play has run.
 - name: "4 Prepare: record the active region in DNS"
   hosts: name_servers
   become: true

@@ -106,7 +106,7 @@
       vars: {evidence_facts: "{{ {'out': out} if out is defined else {'back': back} }}"}
       when: part_named
 
-    # App instances first, so that the edge forwards to other zones before the node stops.
+    # Drain the app instances first, so that the edge forwards to other zones before the node stops.
     - name: Drain the app instances
       ansible.builtin.include_role: {name: app, tasks_from: drain}
       when: part_here and out is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode

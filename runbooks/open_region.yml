@@ -40,7 +40,7 @@
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
-      vars: {region_probe_hosts: []}  # a monitor may be in the lost region, and clients are waiting
+      vars: {region_probe_hosts: []}  # probe no further hosts: a monitor may be in the lost region, and clients are waiting
 
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -78,7 +78,7 @@
     - name: Check that the other region is not serving
       ansible.builtin.import_role: {name: region, tasks_from: closed}
 
-    # The regions may be unable to see each other's epochs.
+    # Compare the epochs on the control machine, because the regions may be unable to reach each other.
     - name: Choose an epoch that is unused in both regions
       ansible.builtin.set_fact:
         opening: "{{ hostvars.localhost.opening | combine({'epoch': [hostvars.localhost.opening.epoch, __region_closed_below | int] | max}) }}"

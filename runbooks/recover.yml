@@ -29,7 +29,7 @@
           - right: "{{ to | default('newest', true) == 'newest' or not to | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }}"
 
-# A host that does not answer may still have data, and serve it.
+# Every host must respond: an unreachable one may still have data and be serving it.
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
@@ -150,7 +150,7 @@
       ansible.builtin.include_role: {name: redis_node}
       vars:
         region_active: "{{ recovery_plan.region }}"  # noqa: var-naming[no-role-prefix] - the role's variables derive from it
-        redis_node_replace_lost: "{{ own_nodes }}"  # an interrupted swap may have left no directory
+        redis_node_replace_lost: "{{ own_nodes }}"  # an interrupted restore may have left a node without a data directory
       when: restores | bool
 
     - name: Install the restore tools
@@ -169,7 +169,7 @@
         - name: Download the backups and build the data directories
           ansible.builtin.include_role: {name: restore, tasks_from: make}
 
-    # An earlier run may have restored them.
+    # An earlier run may have restored data to the nodes that this run leaves out.
     - name: Stage empty data for the nodes that are left out
       vars:
         restore_nodes: "{{ own_nodes | intersect(recovery_plan.emptied) }}"
@@ -261,7 +261,7 @@
         restore_region_plan: {adopt: "{{ recovery_plan.epoch }}", followers: "{{ recovery_plan.replicas }}", others: []}
       when: own_nodes | length > 0
 
-# Last, so that only a verified region is backed up under the old names.
+# Resume backups only now, so that unverified data is never added to the hosts' existing backups.
 - name: "7 Release: resume backups"
   hosts: *all
   become: true
@@ -276,7 +276,8 @@
   ansible.builtin.import_playbook: ../playbooks/monitoring.yml
   when: not ansible_check_mode
 
-# The client test also trusts the private CA. This comes last, so that a failed order does not hold up backups and monitoring.
+# The earlier client test cannot detect a missing public certificate, because it also trusts the private CA. This check comes last, so that a failed ACME order
+# does not hold up backups and monitoring.
 - name: "7 Release: check the public certificate"
   hosts: zones
   become: true

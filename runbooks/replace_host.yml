@@ -138,7 +138,7 @@
         - name: Close the run
           ansible.builtin.include_role: {name: evidence, tasks_from: close}
 
-# The playbooks of site.yml, with the lock renewed after each long one.
+# Run the playbooks of site.yml one by one, and renew the runbook lock after each long one.
 - name: "5 Switch: set up the host"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
 

@@ -88,7 +88,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: undo}
       vars: {evidence_undo: [{role: restore, tasks_from: remove, always: true, vars: {restore_nodes: "{{ __restore_region_names }}"}}]}
 
-    # The nodes keep serving.
+    # The nodes keep serving while the data is staged.
     - name: Stage the restored data
       ansible.builtin.include_role: {name: restore, tasks_from: make}
       when: not ansible_check_mode

@@ -66,7 +66,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    # No prompt: to= is the confirmation.
+    # Do not prompt: passing -e to=... counts as confirmation.
     - name: Show the plan
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
@@ -98,7 +98,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {from_version: "{{ __versions_from }}", to_version: "{{ __versions_to }}"}}
 
-    # First, so that no playbook redeploys the bad version even if this run is interrupted.
+    # Do this first, so that no playbook redeploys the bad version even if this run is interrupted.
     - name: Mark the current version as rolled back
       ansible.builtin.include_role: {name: versions, tasks_from: leave}
       vars: {versions_running: "{{ __versions_from }}", versions_why: "{{ reason }}"}

@@ -50,7 +50,7 @@
 
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
-      # Rotating the tokens is how a lost one is replaced.
+      # Do not require a token if this run replaces the tokens: that is how operators recover from a lost one.
       vars: {drill_credentials: "{{ ['ca'] if 'tokens' in __rotation_kinds and 'use' in __rotation_plan else ['token', 'ca'] }}"}
 
 - name: "3 Confirm: review the plan"

@@ -49,7 +49,7 @@
     - name: Check that the inventory describes the running version
       ansible.builtin.import_role: {name: versions, tasks_from: running}
 
-    # An interrupted run may have left an instance stopped.
+    # Check only hosts that are still on format 1. On the others, an interrupted run may have left an instance stopped.
     - name: Check that the instances are ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
       when: __data_format_host.format == 1 and not ansible_check_mode
@@ -68,7 +68,7 @@
           - "Switch {{ ansible_play_hosts | join(', ') }} to data format 2, one app instance per mode at a time"
           - This cannot be undone. Versions that predate format 2 can no longer be deployed or rolled back to
 
-# On every host before any instance changes, so that an interrupted switch already refuses older images.
+# Record the format on every host before any app instance changes, so that older images are refused even if the switch is interrupted.
 - name: "5 Switch: record format 2"
   hosts: zones
   become: true

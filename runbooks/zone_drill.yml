@@ -77,7 +77,7 @@
         evidence_name: "{{ drill_zone | string }}"
         evidence_plan: "{{ __drill_zone_steps }}"
 
-# There is no phase 5, so any failure from here on brings the zone back.
+# This runbook has no phase 5 Switch (the point of no return), so any failure from here on is rolled back, which brings the zone back.
 - name: "4 Prepare: take the zone down"
   hosts: drilled_zone
   become: true

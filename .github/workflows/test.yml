@@ -1,4 +1,4 @@
-# Pull requests get the fast stages, main gets the gate, and the proofs run every week, one job per group.
+# Pull requests run the fast stages, and main runs all stages. The proofs (long tests) run every week, one job per group.
 name: Test
 "on":
   pull_request: {}
@@ -45,14 +45,14 @@ jobs:
           fetch-depth: 0  # the tests read the released commits
           persist-credentials: false
 
-      # The proof groups tooling and newest install actionlint, OpenTofu and the newest Python with it.
+      # The proof groups `tooling` and `newest` use micromamba to install actionlint, OpenTofu and the newest Python.
       - uses: mamba-org/setup-micromamba@v2
         if: startsWith(matrix.arguments, 'proofs')
         with:
           micromamba-binary-path: ${{ runner.temp }}/tools/micromamba
           init-shell: none
 
-      # On Ubuntu, bin/test moves to its Debian 13 control container, and takes micromamba along.
+      # On Ubuntu, bin/test runs in its Debian 13 control container, and mounts micromamba there.
       - name: Run the tests
         env:
           ARGUMENTS: ${{ matrix.arguments }}

@@ -24,9 +24,9 @@ ROOT = Path(__file__).resolve().parents[2]
 DOCKERFILE = Path(__file__).with_name("Dockerfile")
 OS_RELEASE = Path("/etc/os-release")
 NAME = "holdfast-control"
-#: Set inside the container only.
+#: The environment variable that holds the control container's image name. It is set only inside the container.
 IMAGE_VARIABLE = "HOLDFAST_CONTROL_IMAGE"
-#: Instead of --privileged, which fails on virtual machines that lack CAP_SYS_RESOURCE. label=disable is for SELinux.
+#: Docker options that replace --privileged, which fails on virtual machines that lack CAP_SYS_RESOURCE. label=disable is for SELinux.
 UNCONFINED = (
     "--cap-add=ALL",
     "--cap-drop=SYS_RESOURCE",
@@ -55,7 +55,7 @@ def debian_release() -> str:
 
 
 def enter_if_needed(program: str) -> None:
-    """Continue bin/`program` in the container, or return if it runs on the machine itself."""
+    """If bin/`program` needs the control container, replace this process with one that runs it there. Otherwise return."""
     if needed(program, sys.argv[1:]):
         enter(["python3", f"{ROOT}/bin/{program}", *sys.argv[1:]])
 
@@ -100,7 +100,7 @@ def enter(command: list[str]) -> NoReturn:
         if os.geteuid() == 0:
             os.chown(ROOT / ".venv", ROOT.stat().st_uid, ROOT.stat().st_gid)
     options = [*_shared_options(), *_terminal_options(), *(f"--volume={volume}" for volume in _volumes(socket))]
-    # By name only: a value may contain a password, and command lines are public.
+    # Pass variables by name only: a value may contain a password, and other users can read command lines.
     options += [f"--env={name}" for name in os.environ if FORWARDED.fullmatch(name) or PROXY.fullmatch(name)]
     options += [f"--env={IMAGE_VARIABLE}={image}", f"--workdir={Path.cwd()}", "--cgroupns=host", "--shm-size=1g"]
     os.execvp("docker", ["docker", "run", *options, image, *command])
@@ -131,7 +131,7 @@ def _terminal_options() -> list[str]:
     try:
         if os.tcgetpgrp(0) != os.getpgrp():  # a background job is stopped if it reads the terminal
             return []
-    except OSError:  # a pipe or a file
+    except OSError:  # stdin is a pipe or a file, not a terminal
         return ["--interactive"]
     return ["--interactive", "--tty"] if os.isatty(1) else ["--interactive"]
 
@@ -161,7 +161,7 @@ def _engine_socket() -> str:
     endpoint = os.environ.get("DOCKER_HOST") or _docker("context", "inspect", "--format={{.Endpoints.docker.Host}}", fix=fix)
     if not endpoint.startswith("unix://"):
         _fail(f"the Docker Engine at {endpoint} is not on a local socket", fix)
-    _docker("version")  # older clients' `info` succeeds without an engine
+    _docker("version")  # check that the engine responds: on older clients, `docker info` succeeds without one
     info = json.loads(_docker("info", "--format={{json .}}"))
     if kind := re.search("Docker Desktop|rootless|userns", f"{info.get('OperatingSystem')} {info.get('SecurityOptions')}"):
         _fail(f"the lab's hosts cannot run on this kind of engine ({kind[0]})", fix)

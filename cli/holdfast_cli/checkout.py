@@ -1,8 +1,8 @@
 """Decides whether an inventory's checkout has everything that was last deployed.
 
-A deployment leaves a description of its checkout on the hosts. Another checkout is current if it has the same files, had them in a commit
-since, or contains the deployed commit while nothing uncommitted was deployed. Comparing files as well as commits is what lets a squash
-merge, a shallow clone, or changes that were committed after the deployment pass.
+A deployment leaves a description of its checkout on the hosts. Another checkout is current if its files equal the deployed files, if they
+did in a later commit, or if it contains the deployed commit and no uncommitted change was deployed. Comparing files as well as commits is
+what lets a squash merge, a shallow clone, or changes that were committed after the deployment pass.
 """
 
 import contextlib
@@ -23,16 +23,16 @@ from .version import version
 
 #: Files that no playbook reads: reports, documentation, hidden files, editors' leftovers, and secrets that must not be committed.
 UNREAD = re.compile(r"^(sbom|monitoring)/|(^|/)(\.|__pycache__/)|(~|\.(md|txt|orig|bak|old|new|retry|token)|^kit\.ini)$")
-#: Without these in the repository, another operator cannot work.
+#: Paths that must be committed, because other operators need them.
 SHARED = ("pki", "operators", "known_hosts", "group_vars/all/vault.yml")
 MAX_COMMITS = 200
 Files = dict[str, str]  # path -> Git's object ID
 
 
 def git(directory: Path, *arguments: str, stdin: str = "") -> str | None:
-    """The output, or None if Git fails or is not installed."""
+    """Run Git in `directory` and return its output, or None if Git fails or is not installed."""
     command = ["git", "-C", str(directory), "--no-optional-locks", "-c", "log.showSignature=false", *arguments]
-    # A hook exports these with relative paths.
+    # Drop these variables: inside a Git hook they hold relative paths, which would be wrong in `directory`.
     environment = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE")}
     with contextlib.suppress(OSError, subprocess.SubprocessError):
         options: dict[str, Any] = {"capture_output": True, "errors": "surrogateescape", "timeout": 30, "check": True}
@@ -56,14 +56,17 @@ def digest(files: Files) -> str:
 
 
 def release() -> dict[str, Any]:
-    """What `is_older` compares: the version of an installed package, or the commit time of a checkout."""
+    """Identify this Holdfast release for `is_older`: the version of an installed package, or the commit time of a checkout."""
     if paths.INSTALLED:
         return {"version": version()}
     return {"committed": int(git(paths.ROOT, "log", "-1", "--format=%ct") or 0)}
 
 
 def describe(directory: Path) -> dict[str, Any]:
-    """The description that the hosts store. `commit` is the last one that changed the inventory; it is empty outside Git."""
+    """Describe the inventory's checkout, for storing on the hosts.
+
+    `commit` is the last commit that changed the inventory, or empty outside Git.
+    """
     source = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}:{directory.resolve()}"
     described = {"source": source, "holdfast": release(), "commit": ""}
     if not (last := git(directory, "log", "-1", "--format=%H %ct", "--", ".")):
@@ -90,7 +93,7 @@ def staleness(directory: Path, deployed: Mapping[str, Any]) -> str:
     missing = git(directory, "rev-list", "--cherry-pick", "--left-only", f"{commit}...HEAD", "--", ".")
     if missing == "" and (not deployed["uncommitted"] or deployed["source"] == ours["source"]):
         return ""
-    # Earlier commits do not count: the deployment may have reverted to their files.
+    # Look for the deployed files only in later commits. An earlier match proves nothing: the deployment may have reverted to old files.
     since = f"--max-age={deployed['committed']}" if missing is None else f"^{commit}"
     later = (git(directory, "rev-list", f"--max-count={MAX_COMMITS}", since, "HEAD", "--", ".") or "").split()
     if any(digest(committed_files(directory, each)) == deployed["files"] for each in later):
@@ -112,7 +115,7 @@ def is_older(ours: Mapping[str, Any], theirs: Mapping[str, Any]) -> bool:
             mine, other = Version(ours["version"]), Version(theirs["version"])
             if mine.public != other.public or not (mine.local and other.local):
                 return Version(mine.public) < Version(other.public)
-            return mine.local.partition(".")[0] < other.local.partition(".")[0]  # the times of the commits
+            return mine.local.partition(".")[0] < other.local.partition(".")[0]  # a local version starts with the commit time
     return bool(0 < ours.get("committed", 0) < theirs.get("committed", 0))
 
 

@@ -44,7 +44,7 @@ def with_progress(log: Path) -> dict[str, str]:
         "ANSIBLE_STDOUT_CALLBACK": "holdfast_log",
         "HOLDFAST_LOG": str(log),
         "ANSIBLE_HOST_PATTERN_MISMATCH": "ignore",  # optional groups, such as name_servers
-        "PYTHONUNBUFFERED": "1",  # or a pipe would hold back the confirmation prompt
+        "PYTHONUNBUFFERED": "1",  # otherwise the confirmation prompt stays in the buffer when output is piped
     }
 
 

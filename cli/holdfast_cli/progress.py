@@ -41,7 +41,7 @@ class Problem(Exception):
 
 @contextlib.contextmanager
 def explained(what: str, fix: str = failures.UNKNOWN) -> Iterator[None]:
-    """Turns an error of the operating system, such as a missing program, or a program's timeout into a Problem."""
+    """Convert an OSError, such as a missing program, or a subprocess timeout into a Problem."""
     try:
         yield
     except BrokenPipeError:
@@ -73,7 +73,7 @@ def answered(command: Callable[[], int]) -> int:
 
 
 class Report:
-    """Prints steps to the terminal and everything else to one log file, named when a step fails."""
+    """Prints steps to the terminal, and everything else to a log file whose path is shown when a step fails."""
 
     def __init__(self, name: str, total: int, log_dir: Path = paths.LOGS) -> None:
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
@@ -148,7 +148,7 @@ class Report:
 
 
 class Step:
-    """A running step. Its line is refreshed every second on a terminal, and printed for good when the step finishes."""
+    """A running step. Its line is refreshed every second on a terminal, and printed one last time when the step finishes."""
 
     def __init__(self, report: Report, head: str) -> None:
         self.report, self.head, self.note = report, head, "ok"

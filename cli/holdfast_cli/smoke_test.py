@@ -23,7 +23,10 @@ CLOSED = {"standby", "fenced", "unconfirmed", "two_regions", "no_lease", "no ans
 
 @dataclass(frozen=True)
 class Edge:
-    """A zone's edge. `name` is its host name: as the TLS server name, it always selects the private CA's certificate."""
+    """A zone's edge.
+
+    `name` is its host name. Sending it as the TLS server name makes the edge present its certificate from the private CA.
+    """
 
     zone: str
     region: str

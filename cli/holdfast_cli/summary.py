@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 Row = tuple[str, str]
-#: Files in a run's directory that have a row of their own, or that only the report reads.
+#: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads them.
 UNLISTED = ("record.json", "report.html", "probe.*", "group_vars", "callback_plugins")
 
 
@@ -45,5 +45,5 @@ def _recovered(counts: Mapping[str, int]) -> str:
 
 
 def text(table: list[Row]) -> str:
-    """Aligned in two columns; a value may have several lines."""
+    """Format the rows as two aligned columns. A value may have several lines."""
     return "\n".join(f"{label + ':':<13}{value}".replace("\n", "\n" + " " * 13) for label, value in table)

@@ -23,7 +23,8 @@ def version() -> str:
 def source_version() -> str:
     """The release, such as `0.2.0`. Any commit but the tagged one adds its time and hash: `0.2.0+20261226093000.g3f2a91c2`.
 
-    pip does not replace a package by one of the same version, and the time orders commits even in a shallow clone.
+    The suffix is needed because pip does not replace a package with one of the same version. The time orders commits even in a shallow
+    clone.
     """
     release: str = runpy.run_path(str(ROOT / "app/src/holdfast/__init__.py"))["__version__"]
     head = _git("log", "-1", "--abbrev=8", "--date=format-local:%Y%m%d%H%M%S", "--format=%cd.g%h")
@@ -35,7 +36,7 @@ def source_version() -> str:
 
 
 def commit() -> str:
-    """For a run's record: the full commit of a checkout, otherwise the version."""
+    """Identify this code for a run record: the full commit hash in a checkout, otherwise the package version."""
     head = _git("rev-parse", "HEAD")
     return head + ("-dirty" if _dirty() else "") if head else version()
 
@@ -46,7 +47,7 @@ def _dirty() -> bool:
 
 
 def _git(*arguments: str) -> str:
-    """The output, or nothing without Git or its metadata."""
+    """Run Git in this tree and return its output. Return an empty string if Git fails or this is not a Git checkout."""
     if (ROOT / ".git").exists():  # otherwise Git would describe whatever repository surrounds this tree
         command = ["git", "-C", str(ROOT), "--no-optional-locks", "-c", "log.showSignature=false", *arguments]
         with contextlib.suppress(OSError, subprocess.SubprocessError):

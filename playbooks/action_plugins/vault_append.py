@@ -1,4 +1,7 @@
-"""Appends `text` to the vault at `path`, and encrypts it as a whole. `secrets` is as for the lookup vault_text."""
+"""Appends `text` to the vault at `path`, and encrypts the whole file.
+
+`secrets` names the variables that hold secrets, as in the vault_text lookup.
+"""
 
 import sys
 from pathlib import Path

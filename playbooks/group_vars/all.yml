@@ -3,7 +3,7 @@
 # Defaults for what an inventory may leave out. plugins/lookup/topology.py derives them from the groups and hosts. Use that lookup instead of hostvars in any
 # variable that is read for another host: Ansible does not provide hostvars while it evaluates hostvars[host].name.
 given_hosts: "{{ lookup('topology', 'hosts') }}"
-# Inventories without main_region depend on the order of their hosts; preflight advises them to set it.
+# Without main_region, the order of the inventory's hosts decides which region is the main one. Preflight advises setting it.
 main_region_assumed: "{{ main_region | string if main_region is defined else lookup('topology', 'first_region') }}"
 regions: "{{ lookup('topology', 'regions', main=main_region_assumed) }}"
 region_active_at_first: "{{ main_region_assumed }}"
@@ -54,7 +54,8 @@ drill_authorization_file: >-
   {{ lookup('secret_file', kept_directory ~ '/runbooks.token', secret=vault_drill_token) if vault_drill_token is defined
      else kept_directory ~ '/tokens/runbooks' }}
 
-# How operators run a playbook on this inventory; its path replaces <playbook>. Alerts, their pages and `holdfast health` print commands in this form.
+# The command that runs a playbook on this inventory, with <playbook> in place of the playbook's path. Alerts, their pages and `holdfast health` print commands
+# in this form.
 playbook_command: >-
   {%- set root, inventory = ansible_config_file | default('/', true) | dirname | realpath, inventory_dir | realpath -%}
   {%- if (root ~ '/pyproject.toml') is exists -%}
@@ -92,10 +93,10 @@ docker_engine_registry_ca_file: "{{ pki_ca_file }}"
 
 baseline_extra_ca_certificates: "{{ extra_ca_certificates }}"
 
-# The addresses at which the Redis nodes of both regions are reached, and their source addresses.
+# The addresses of both regions' Redis nodes as this host sees them, both as destinations and as sources of connections.
 node_addresses: "{{ lookup('topology', 'node_addresses', regions=regions, source=inventory_hostname) }}"
 
-# Whether a service listens on address, which must then be on one of the host's interfaces.
+# Whether a service listens on `address`. If so, that address must be assigned to one of the host's interfaces.
 binds_own_address: >-
   {{ address in ([redis_node_bind_address, edge_bind_address] if 'zones' in group_names else []) + ([exporters_bind_address] if exporters_monitors else []) }}
 network_round_trip_ms: "{{ zone_round_trip_ms | string }}"
@@ -110,7 +111,8 @@ network_host:
   binds_address: "{{ binds_own_address }}"
   openings: "{{ firewall_openings + firewall_builtin_openings }}"
 
-# Image names contain registry_address, so all hosts use the same one. If it is public, the hosts in the registry's own network translate it themselves.
+# Image names contain registry_address, so all hosts use the same one. If it is public, the hosts in the registry's own network redirect it to the registry's
+# private address.
 firewall_redirects: >-
   {%- set registry, routes = registry_address.rpartition(':'), lookup('topology', 'routes', source=inventory_hostname) -%}
   {{ [{'address': registry[0], 'port': registry[2] | int, 'to': routes[registry[0]]}] if registry[0] in routes else [] }}
@@ -127,7 +129,7 @@ certificate_distributors: >-
 pki_hosts: "{{ (groups.zones + groups.operations) | unique }}"
 pki_distributors: "{{ lookup('topology', 'addresses', names=certificate_distributors, source=inventory_hostname) }}"
 pki_port: 8200
-# Not in firewall_openings, which inventories from the first release define themselves.
+# These ports are kept separate from firewall_openings, because inventories from the first release override that variable.
 firewall_builtin_openings: >-
   {{ ([{'name': 'witness', 'ports': [witness_port | int], 'from': node_addresses}] if witness_here else [])
      + ([{'name': 'certificates', 'ports': [pki_port | int], 'from': host_addresses}] if inventory_hostname in certificate_distributors else []) }}
@@ -200,7 +202,8 @@ monitor_pki_roles: >-
   {{ ([{'role': 'exporters'}] if exporters_monitors else []) + ([{'role': 'logs'}] if logs_collector else []) + logs_collector_pki_roles | default([])
      + ([{'role': 'monitoring', 'tasks_from': 'run'}] if inventory_hostname in monitors_there else []) }}
 
-# Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send theirs to the monitor outside the regions, else the first.
+# Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send their logs to a monitor outside the regions or, if there is none,
+# to the first monitor.
 logs_monitors: "{{ lookup('topology', 'log_collectors', monitors=monitors_there) }}"
 logs_fallback_monitor: "{{ logs_monitors[''] | default(logs_monitors.values() | first | default('')) }}"
 logs_monitor: "{{ logs_monitors[region | default('')] | default(logs_fallback_monitor) }}"
@@ -223,7 +226,8 @@ monitoring_data_directories: >-
 
 # The scrape targets of every host in both regions.
 monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_hostname) }}"
-# Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
+# TLS endpoints to probe for the certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and
+# edge_certificate_file.
 monitoring_tls: >-
   {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts, source=inventory_hostname,
             operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
@@ -242,7 +246,7 @@ drill_directory: "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HO
 drill_urls:
   cp: "https://{{ 'cp.' ~ public_domain if public_domain else asked_edge }}:5001"
   ap: "https://{{ 'ap.' ~ public_domain if public_domain else asked_edge }}:5002"
-# Without a domain: the first edge of the runbook's target region, or else of the initially active region.
+# The edge that the drill client uses if there is no domain: the first edge of the runbook's target region, or else of the initially active region.
 asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
 public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
 drill_edge_addresses: "{{ (public_edges | default({})).values() | flatten | map(attribute='address') | list }}"
@@ -317,7 +321,7 @@ verify_report_file: "{{ evidence_directory }}/verify.json"
 
 # For runbooks/replace_host.yml and runbooks/update_hosts.yml.
 upkeep_regions: "{{ regions }}"
-# As seen from the host that is replaced, because two private networks may contain the same address.
+# Every host's address as seen from the host being replaced. The viewpoint matters because two private networks may contain the same address.
 upkeep_addresses: >-
   {{ lookup('topology', 'addresses', names=(groups.zones + groups.operations) | unique, source=host if host | default('') in groups.all else inventory_hostname)
      | items2dict(key_name='name', value_name='address') }}

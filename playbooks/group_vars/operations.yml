@@ -41,7 +41,7 @@ witness_clients_follow: >-
   {{ hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd'
      and not regions.values() | map(attribute='nodes') | map('map', attribute='host') | map('list') | select('superset', groups.name_servers) | list
      if public_domain and groups.name_servers | default([]) else load_balancer_names | length > 0 }}
-# The first release's inventories define these lists themselves.
+# The lists that lack the witness's entry. That happens with inventories from the first release, which override these lists.
 witness_left_out_of: >-
   {{ (['pki_certificates'] if 'redis_node' not in pki_certificates | map(attribute='name') else [])
      + (['pki_roles'] if 'witness' not in pki_roles | map(attribute='role') else []) + (['rotation_roles'] if 'witness' not in rotation_roles else []) }}

@@ -5,7 +5,7 @@ region_nodes: "{{ regions[region].nodes }}"
 # The other region's nodes, with the addresses at which this host reaches them.
 peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}"
 firewall_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
-# This region's unreplicated writes are replayed to an edge of the other region, which is active by then, regardless of DNS.
+# Where this region's unreplicated writes are replayed: an edge of the other region, which is active by then. The URLs bypass DNS.
 drill_replay_urls:
   cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5001"
   ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5002"
@@ -42,7 +42,7 @@ app_secret_key_previous: "{{ vault_app_secret_key_previous }}"
 app_api_tokens: "{{ vault_app_api_tokens }}"
 app_witness: >-
   {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int if witness_wanted | bool else '' }}
-# 25 round trips, for large values and retries of conditional writes. A witness allows at most 2 s.
+# Allow 25 round trips between zones, for large values and retries of conditional writes. Use at least 1 s, and at most the 2 s that a witness allows.
 app_network_timeout_seconds: "{{ [1.0, [zone_round_trip_ms | int / 40, 2.0] | min] | max }}"
 slow_round_trip_ms: "{{ zone_round_trip_ms | int }}"
 app_failover_rpo_seconds: "{{ region_rpo_seconds | int }}"

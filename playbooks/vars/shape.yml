@@ -16,7 +16,7 @@ shape_unpinned: >-
   {{ (['  main_region: ' ~ main_region_assumed] if main_region is undefined and regions | length > 1 and lookup('topology', 'is_derived') else [])
      + (['  production_state_dir: ' ~ kept_directory]
         if production_state_dir is undefined and evidence_directory.startswith(folder_state_directory ~ '/') else []) }}
-# Without monitors, exporters_monitors names the user's own Prometheus.
+# Whether alerts notify anyone. Without monitors, assume that they do if exporters_monitors names the user's own Prometheus.
 shape_notifies: >-
   {{ hostvars[monitors_there | first].monitoring_receivers | default([], true) | length > 0 if monitors_there else exporters_monitors | length > 0 }}
 shape_notify_fix: "{{ 'Set' if monitors_there else 'Put a host into the group monitors, and set' }} monitoring_receivers."
@@ -26,7 +26,7 @@ shape_advice: >-
         if not state_in_inventory and pki_ca_file == ca_directory ~ '/ca.pem' else [])
      + ([] if shape_notifies else ['WARNING: nobody is notified of alerts. ' ~ shape_notify_fix ~ ' See docs/monitoring.md.'])
      + (['given_groups is no longer read. You can remove it from the inventory.'] if given_groups is defined else []) }}
-# A runbook that imports preflight gives its own next step.
+# When a runbook imports preflight, print only the layout: the runbook prints its own next step.
 shape_lines: >-
   {{ shape_layout if lookup('ansible.builtin.env', 'HOLDFAST_RUN')
      else shape_summary + shape_advice + ['', 'To deploy, and after each edit of the inventory: holdfast-deploy site -i ' ~ inventory_dir | quote] }}

@@ -9,7 +9,7 @@ from ansible.plugins.loader import PluginLoader, connection_loader, vars_loader
 
 
 def memoize(owner: Any, method: str, key: Callable[..., Hashable | None], keep: Callable[[Any], Any] = lambda result: result) -> None:
-    """Caches `owner.method` under `key`, which gets the same arguments. A call whose key is None is not cached."""
+    """Cache the results of `owner.method`. `key` computes the cache key from the call's arguments, or returns None to skip the cache."""
     compute, results = getattr(owner, method), {}
 
     def cached(*args: Any, **kwargs: Any) -> Any:

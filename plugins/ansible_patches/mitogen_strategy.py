@@ -27,14 +27,17 @@ module_maps: dict[str, Any] = {}
 
 
 def parse_python_path(interpreter: str | None, **others: Any) -> Any:
-    """Mitogen splits the interpreter like a shell command, but the checkout's path may contain spaces or quotes."""
+    """Keep the interpreter's path whole. Mitogen would split it like a shell command, which breaks a path with spaces or quotes."""
     if interpreter and os.path.isfile(interpreter):
         return [interpreter]
     return split_at_spaces(interpreter, **others)
 
 
 def find_collections(invocation: Any) -> None:
-    """Mitogen loads every installed collection to find its path, in each task that uses one. Since 2.21 that also prints a warning."""
+    """Find the collections' paths without loading the collections.
+
+    Mitogen would load all of them in each task that uses one. Since ansible-core 2.21, that also prints a warning.
+    """
     found: dict[tuple[str, ...], str] = {}
     for root in AnsibleCollectionConfig.collection_paths:
         for path in Path(root).glob("ansible_collections/*/*/"):
@@ -45,7 +48,8 @@ def find_collections(invocation: Any) -> None:
 def propagate_once(invocation: Any, module_planner: Any, context: Any) -> None:
     key = context.context_id, invocation.module_path
     if key not in propagated:
-        if "ansible_collections" in invocation.module_path:  # Mitogen does this for the first host only, which another may overtake
+        # Mitogen finds the collections only for the first host, but another host's task may get here sooner.
+        if "ansible_collections" in invocation.module_path:
             find_collections(invocation)
         original_propagate_deps(invocation, module_planner, context)
         propagated.add(key)
@@ -58,7 +62,7 @@ def scan_once(module_planner: Any) -> Any:
     return module_maps[path]
 
 
-# Mitogen pins its processes to cores; with two cores that puts Ansible, its workers and SSH all on the second.
+# Turn off Mitogen's CPU pinning. With two cores, it puts Ansible, its workers and SSH all on the second core.
 affinity.policy = affinity.Policy()
 transport_config.parse_python_path = parse_python_path
 planner._load_collections = lambda invocation: None
@@ -67,7 +71,7 @@ planner.NewStylePlanner.get_module_map = scan_once
 
 
 def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
-    """Ansible does not name the variables file that it cannot read. The file's lines stay hidden, as they may hold secrets."""
+    """Add the unreadable variables file's name to the error, which lacks it. Never show the file's lines, which may hold secrets."""
     source, message = getattr(error.__context__, "obj", None), str(error)
     if source is None or str(source) in message:
         return error
@@ -82,15 +86,16 @@ def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
 
 class StrategyModule(ThreadsMixin, StrategyMixin, Linear):
     def run(self, *args: Any, **kwargs: Any) -> Any:
-        # Every task forks: keep what is in memory by now out of the children's garbage collection.
+        # Freeze the existing objects, so that the garbage collector of each forked worker does not scan them.
         gc.collect()
         gc.freeze()
         gc.set_threshold(50_000)  # a single template allocates more than the default of 700 objects
-        # Ansible has one worker slot per host, so a task would wait for the previous task's process to exit.
+        # Add worker slots up to `forks`. With Ansible's one slot per host, a task would wait for the previous task's process to exit.
         self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
-        # --playbook-dir is a subclass of str, which Mitogen cannot send to a local connection as its working directory.
+        # Convert the base directory to a plain str. --playbook-dir gives a subclass, which Mitogen cannot send to a local connection as its
+        # working directory.
         self._loader.set_basedir("".join(self._loader.get_basedir()))
-        for ours in ROOT.glob("playbooks/vars/*.yml"):  # as vars_files they would be parsed again for each task and host
+        for ours in ROOT.glob("playbooks/vars/*.yml"):  # cache these files, or vars_files would parse them again for each task and host
             self._loader.load_from_file(str(ours), unsafe=True, trusted_as_template=True)
         try:
             return super().run(*args, **kwargs)

@@ -16,7 +16,10 @@ PLAYBOOK_SOURCES = ["all_plugins_play", "groups_plugins_play"]
 
 
 def precedence() -> list[str]:
-    """Holdfast's group_vars are defaults, so they rank lowest. The inventory's sources keep their configured order."""
+    """The variable precedence, lowest first.
+
+    Holdfast's group_vars are defaults, so they rank lowest. The inventory's sources keep their configured order.
+    """
     return PLAYBOOK_SOURCES + [source for source in CONFIGURED_PRECEDENCE if source not in PLAYBOOK_SOURCES]
 
 
@@ -30,7 +33,8 @@ def apply(plays: list[Any], warn: Callable[[str], None]) -> None:
         if directory not in map(os.path.realpath, loader.config):
             loader.add_directory(directory)
     for play in plays:
-        play.force_handlers = True  # or a failed run leaves a changed file that no later run reloads
+        # Force handlers, or a failed run can change a file without reloading its service, and no later run would reload it.
+        play.force_handlers = True
         if play.gather_facts is None:  # gathering would stop a failover at the first lost host
             play.gather_facts = False
         for role in play.roles:  # runbooks read the variables of the roles that they import

@@ -27,8 +27,8 @@ from . import series
 BEFORE_2_21 = series() < (2, 21)
 original_compile = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
-#: Actions that contact no host and never block. add_host and group_by are excluded: since 2.21 they wait for the main thread, and would
-#: deadlock.
+#: Actions that contact no host and never block. add_host and group_by are excluded: since ansible-core 2.21 they wait for the main thread,
+#: and would deadlock.
 COMPUTING = {
     f"ansible.builtin.{name}" for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
 }
@@ -49,7 +49,7 @@ def task_context(worker: Any, task: Any) -> Iterator[dict[str, Any]]:
         try:
             yield variables
         finally:
-            if tracker := getattr(context, "_new_secrets", None):  # 2.22 relies on the process's exit to release it
+            if tracker := getattr(context, "_new_secrets", None):  # ansible-core 2.22 releases this tracker only when the process exits
                 tracker.unregister()
 
 
@@ -114,7 +114,7 @@ def share_templates(directory: str) -> None:
             return marshal.loads(compiled.read_bytes())
         code = original_compile(self, source, None, None, False, defer_init)
         draft = compiled.with_suffix(f".{os.getpid()}")
-        with contextlib.suppress(OSError):  # a full disk
+        with contextlib.suppress(OSError):  # a full disk must not fail the task
             draft.write_bytes(marshal.dumps(code))
             draft.replace(compiled)
         return code

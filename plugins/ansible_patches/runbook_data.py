@@ -1,4 +1,4 @@
-"""Private data that the runbook callback needs. Call `require_tested` first."""
+"""Reads the Ansible internals that the runbook callback needs. Call `require_tested` first."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ def load_extra_vars(loader: Any) -> dict[str, Any]:
 def custom_stats(result: Any) -> dict[str, Any]:
     """The data of a `set_stats` task, unmasked.
 
-    Since 2.22 callbacks get results with every known secret replaced, even inside other words. A password such as "holdfast" would corrupt
-    the lock's path and the rollback steps.
+    Since ansible-core 2.22, callbacks get results with every known secret replaced, even inside other words. A password such as "holdfast"
+    would corrupt the lock's path and the rollback steps.
     """
     stats = result.result.get("ansible_stats") if series() < (2, 22) else result._CallbackTaskResult__utr.stats
     return dict((stats or {}).get("data", {}))

@@ -44,7 +44,8 @@ class Gate:
 
     def install(self) -> None:
         """Patch TaskQueueManager. Call `require_tested` first."""
-        from ansible.executor.task_queue_manager import AnsibleEndPlay  # here, so that the callback loads on any release and can refuse it
+        # Imported late, so that the callback still loads on an untested ansible-core and can refuse to run.
+        from ansible.executor.task_queue_manager import AnsibleEndPlay
 
         run = TaskQueueManager.run
 

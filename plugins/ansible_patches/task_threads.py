@@ -23,9 +23,9 @@ from ansible_mitogen import process
 from . import prepared_workers
 
 TURN = threading.RLock()
-#: How often to look for dead workers and, since 2.21, for their inventory calls. Results need no polling.
+#: How often to poll for dead workers and, since ansible-core 2.21, for workers' inventory requests. Results need no polling.
 POLL_SECONDS = 0.02
-#: Action plugins that wait only for the modules they run. A module without an action plugin qualifies too.
+#: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin can too.
 ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
 start_otherwise = WorkerProcess.start
 
@@ -65,7 +65,10 @@ def releasing_turn(wait: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def close_binding(binding: Any) -> None:
-    """The threads share one connection to Mitogen's multiplexer, which stays open until the next fork or the end of the play."""
+    """Close the connection to Mitogen's multiplexer, except in a task thread.
+
+    The threads share one connection, which stays open until the next fork or the end of the play.
+    """
     if not in_task_thread():
         binding.model.on_binding_close()
 
@@ -82,7 +85,7 @@ def fits_a_thread(worker: Any) -> bool:
 
 
 class Results(collections.deque[Any]):
-    """The strategy's queue of results, which Ansible itself would poll."""
+    """The strategy's result queue. It sets an event when a result arrives, so that the strategy need not poll."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -94,7 +97,7 @@ class Results(collections.deque[Any]):
 
 
 class ThreadsMixin:
-    """For a strategy that also has Mitogen's StrategyMixin."""
+    """Makes a strategy run eligible tasks in threads. The strategy must also inherit from Mitogen's StrategyMixin."""
 
     _tqm: Any
     _pending_results: int
@@ -109,15 +112,16 @@ class ThreadsMixin:
         def start(worker: Any) -> None:
             if prepared_workers.needs_no_process(worker):
                 prepared_workers.run_in_place(worker)
-            elif len(model._muxes) == 1 and fits_a_thread(worker):  # MITOGEN_CPU_COUNT starts several multiplexers
-                model.broker = model.broker or process.Broker(install_watcher=False)  # by default it ends with the thread that made it
+            elif len(model._muxes) == 1 and fits_a_thread(worker):  # threads need a single multiplexer; MITOGEN_CPU_COUNT can start several
+                # Without install_watcher=False, the broker would stop when the thread that created it ends.
+                model.broker = model.broker or process.Broker(install_watcher=False)
                 TaskThread(worker, self).start()
             else:
                 model.on_binding_close()  # a child must not inherit the connection
                 prepared_workers.start_process(worker)
 
         WorkerProcess.start = start
-        TURN.acquire()  # kept after an exception, so that unfinished tasks stay suspended
+        TURN.acquire()  # not released after an exception, so that unfinished tasks stay suspended
         try:
             result = super().run(*args, **kwargs)  # type: ignore[misc]
         finally:

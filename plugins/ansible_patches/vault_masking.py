@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from . import is_tested, series
 
-#: playbooks/secrets.yml rejects shorter secrets. Passwords that Ansible prompts for or passes to modules are masked at any length.
+#: Shorter vault values are not masked; playbooks/secrets.yml rejects secrets that short. Passwords that Ansible prompts for or passes to
+#: modules are masked at any length.
 SHORTEST_SECRET = 16
 
 

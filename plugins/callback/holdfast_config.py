@@ -26,7 +26,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "plugins"))
 
 from ansible_patches import ROOT, is_tested, play_settings
 
-#: Two directories in the wheel, which has no links.
+#: List both: runbooks/group_vars is a symlink in a checkout, but a separate directory in the wheel.
 DEFAULTS = {ROOT / "playbooks/group_vars", ROOT / "runbooks/group_vars"}
 
 
@@ -36,7 +36,10 @@ def is_ours(play: Any) -> bool:
 
 
 def unmet_requirements() -> list[str]:
-    """Without these, Ansible would skip Holdfast's group_vars or let them override the inventory."""
+    """The required ansible.cfg settings that are not in effect.
+
+    Without them, Ansible would skip Holdfast's group_vars or let them override the inventory.
+    """
     vars_plugins = [name.rpartition(".")[2] for name in constants.VARIABLE_PLUGINS_ENABLED]
     precedence = play_settings.precedence()
     met = {

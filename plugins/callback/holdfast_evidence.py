@@ -51,7 +51,7 @@ from runbook_support.runbook_child import Launcher
 from runbook_support.runbook_console import Console
 from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
 
-#: "5 Switch: DNS" is a play of phase 5, titled "Switch".
+#: Parses a play's name into its phase number and title: "5 Switch: DNS" gives 5 and "Switch".
 PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
 #: Actions that contact no host. Their time counts as Ansible overhead.
 CONTROLLER_ACTIONS = re.compile(
@@ -115,7 +115,7 @@ class CallbackModule(CallbackBase):
         path = Path(playbook._file_name).resolve()
         if path.name == runbook_cleanup.PLAYBOOK or path.parent.name == "runbooks":
             require_tested()
-        if path.name == runbook_cleanup.PLAYBOOK:  # part of the run that wrote it, with the same arguments
+        if path.name == runbook_cleanup.PLAYBOOK:  # a rollback playbook is not a new run, but gets the failed run's arguments
             normalize_arguments(playbook)
         else:
             os.environ.pop("HOLDFAST_RUN", None)
@@ -192,7 +192,7 @@ class CallbackModule(CallbackBase):
         self.unreachable.setdefault(result._host.get_name(), runbook_stop.Failure.of(result))
 
     def _passed(self, outcome: runbook_gate.Outcome) -> bool:
-        """Whether the run may continue. Open and Close tolerate unreachable hosts, unless the play needs all of them."""
+        """Whether the run may continue. Phases 1 Open and 8 Close tolerate unreachable hosts, unless the play needs all of them."""
         self.console.status()
         number = self.phase.number if self.phase else None
         if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.aborted)):
@@ -355,7 +355,7 @@ class CallbackModule(CallbackBase):
         self.console.summary(self._result(), [("Cause", cause), ("Next", again + runbook_stop.same_command())])
 
     def _terminated(self, ansibles_handler: Any, number: int, frame: Any) -> None:
-        """On SIGTERM Ansible kills its workers and itself, so no exit handler would run."""
+        """Record the interruption on SIGTERM, then call Ansible's handler, which kills the process without running exit handlers."""
         try:
             self._interrupted(report=False)
         finally:

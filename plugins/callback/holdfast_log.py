@@ -27,7 +27,10 @@ mask_secrets = getattr(display, "mask_secrets", str)
 
 
 class CallbackModule(Default):
-    """HOLDFAST_LOG stays in the environment only if the log is in use: that is how holdfast_evidence knows to show progress."""
+    """Ansible's default output callback, redirected to a log.
+
+    It leaves HOLDFAST_LOG in the environment only if the log is in use, which tells holdfast_evidence to show progress.
+    """
 
     CALLBACK_NAME = "holdfast_log"
     _display: Any
@@ -39,7 +42,7 @@ class CallbackModule(Default):
             try:
                 Path(name).parent.mkdir(parents=True, exist_ok=True)
                 log = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)  # it can contain users' keys
-            except OSError as problem:  # no reason to hold up a failover
+            except OSError as problem:  # an unwritable log must not block a failover
                 self._display.warning(f"Cannot write {name} ({problem.strerror}); showing Ansible's output instead.")
             else:
                 os.environ["HOLDFAST_LOG"] = name
@@ -50,7 +53,7 @@ class CallbackModule(Default):
 
 def write(log: int, terminal: Any, msg: str, color: str | None = None, stderr: bool = False, **options: Any) -> None:
     """Replaces Display.display. The terminal's Display still gets warnings, and everything for ANSIBLE_LOG_PATH."""
-    if not options.get("screen_only"):  # the recap comes twice, once in color
-        with contextlib.suppress(OSError):  # a full disk
+    if not options.get("screen_only"):  # Ansible displays the recap twice; skip the colored copy
+        with contextlib.suppress(OSError):  # a full disk must not stop the run
             os.write(log, (mask_secrets(msg).removesuffix("\n") + "\n").encode(errors="replace"))
     terminal.display(msg, color=color, stderr=stderr, **options | ({} if stderr else {"log_only": True}))

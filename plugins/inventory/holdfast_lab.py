@@ -47,7 +47,7 @@ class InventoryModule(BaseInventoryPlugin):
         for host in inventory.groups["holdfast"].get_hosts():
             inventory.set_variable(host.name, "inventory_dir", str(paths.DEPLOYMENT))
 
-        # Released names, for users' own playbooks.
+        # Keep the group and variable names of earlier releases, which users' own playbooks may rely on.
         inventory.add_child(inventory.add_group("lab"), "holdfast")
         inventory.set_variable("all", "lab_state_dir", str(paths.STATE))
         inventory.set_variable("all", "lab_address_prefix", lab_inventory.address_prefix())

@@ -1,4 +1,4 @@
-"""Keeps a repository's other files from Ansible's parsers. The rules are in cli/holdfast_cli/deploy/inventory_files.py."""
+"""Stops Ansible from parsing non-inventory files as inventories. The rules are in cli/holdfast_cli/deploy/inventory_files.py."""
 
 from __future__ import annotations
 

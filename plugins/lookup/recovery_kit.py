@@ -55,7 +55,11 @@ class Deployment:
         self._url = str(self._own["backup_repository"]) if boolean(self._own["backup_wanted"], strict=False) else ""
 
     def site(self) -> dict[str, Any]:
-        """Where the backups are. `risk` is empty if they are off-site or disabled. `lost`: losing a region would lose them too."""
+        """Describe where the backups are stored.
+
+        `risk` is a warning, which is empty if backups are off-site or disabled. `lost` is true if losing a region would also lose the
+        backups.
+        """
         if not (server := SERVER.match(self._url)):
             holders = []
         elif self._url.startswith("rest:"):
@@ -90,7 +94,11 @@ class Deployment:
         return {}
 
     def checklist(self) -> dict[str, Any]:
-        """For role verify: `site`, and with an off-site repository the `obstacle` or the `digest` that must be stored there."""
+        """The backup facts that roles/verify checks.
+
+        They are the result of `site()` and, for an S3 or SFTP repository, either `obstacle` (why the inventory cannot be backed up) or
+        `digest` (the digest that the stored inventory must have).
+        """
         if not self._url.startswith(tuple(repository.CREDENTIALS)):
             return self.site() if self._url else {}
         return self.site() | ({"obstacle": obstacle} if (obstacle := self.obstacle()) else {"digest": self.digests()[0]})
@@ -106,7 +114,10 @@ class Deployment:
         return self._key().encrypt(self._archive().dumps()).decode()
 
     def access(self) -> dict[str, str]:
-        """The repository's location and credentials, for deploy/repository.py. For rest:, a directory on the operations host."""
+        """The repository's location and credentials, for deploy/repository.py.
+
+        For a `rest:` URL, the location is a directory on the operations host.
+        """
         own, kind = self._own, self._url.partition(":")[0]
         directory = own.get("backup_server_directory", "/srv/holdfast/restic")
         found = {"repository": directory if kind == "rest" else self._url, "repository_password": own["backup_repository_password"]}
@@ -121,7 +132,7 @@ class Deployment:
         return {name: str(value) for name, value in found.items()}
 
     def kit(self) -> dict[str, str]:
-        """The fields of the recovery kit, or the obstacle."""
+        """The fields of the recovery kit, or `cause` and `fix` if the inventory cannot be backed up."""
         if obstacle := self.obstacle():
             return obstacle
         password = self._key().password.decode(errors="replace")

@@ -39,7 +39,7 @@ BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
 
 
 def get(variables: Variables, *names: str, default: Any = None) -> Any:
-    """The first of the variables that is defined. Like the filter `default`, this hides no other templating error."""
+    """The value of the first of `names` that is defined, else `default`. Templating errors other than "undefined" are still raised."""
     for name in names:
         try:
             value = variables.get(name)
@@ -95,7 +95,7 @@ def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
 
 
 class Topology:
-    """The views of one inventory."""
+    """Derives values from one inventory. `lookup('topology', NAME)` calls the method NAME."""
 
     def __init__(self, groups: Mapping[str, list[str]], hostvars: Any) -> None:
         self.groups, self.hostvars = groups, hostvars
@@ -157,7 +157,7 @@ class Topology:
         return {name: {key: host[key] for key in keys if key in host} for name, host in self._hosts.items()}
 
     def is_derived(self) -> bool:
-        """False if the inventory writes out `regions` itself."""
+        """Whether `regions` is derived from the hosts, and not listed explicitly in the inventory."""
         return isinstance(self.hostvars.raw_get(self.groups["zones"][0])["regions"], str)
 
     def first_region(self) -> str:
@@ -171,7 +171,7 @@ class Topology:
         return len({str(self._placement(name).get("private_network", "")) for name in names}) > 1
 
     def address(self, name: str, sources: Sequence[str]) -> str:
-        """The address at which all of `sources` reach a host. With 1:1 NAT, they also see its connections come from there."""
+        """The address at which all of `sources` reach the host `name`. With 1:1 NAT, it is also the source address that they see."""
         return self._public(name) if self.apart([name, *sources]) else self._private(name)
 
     def addresses(self, names: Sequence[str], source: str = "") -> list[Record]:
@@ -183,7 +183,10 @@ class Topology:
         return {name: self._public(name) for name in names if self._behind_nat(name)}
 
     def public(self, records: Sequence[Variables], key: str = "host") -> list[Record]:
-        """Edges or monitors as clients and the control machine reach them. `key` is the field with the inventory name."""
+        """Copy edge or monitor records, replacing each address with the one that clients and the control machine use.
+
+        `key` is the field that holds the inventory name.
+        """
         public = self.public_addresses([record.get(key, "") for record in records])
         return [{**record, "address": public[record[key]]} if record.get(key) in public else dict(record) for record in records]
 
@@ -196,7 +199,10 @@ class Topology:
         return {address: self._private(name) for name, address in public.items() if not self.apart([name, source])}
 
     def nodes(self, nodes: Sequence[Variables], source: str) -> list[Record]:
-        """One region's nodes as seen from `source`. Role membership names a departing host after its public address."""
+        """One region's nodes, with the addresses at which `source` reaches them.
+
+        For a host that has left the inventory, roles/membership sets `host` to its public address.
+        """
         hosts = [node["host"] for node in nodes if node.get("host") in self.groups["zones"]]
         if not hosts or not self.apart([hosts[0], source]):
             return [dict(node) for node in nodes]
@@ -371,10 +377,13 @@ class Topology:
 
 
 def find_hostvars(variables: Variables) -> Any:
-    """Ansible leaves `hostvars` out while it evaluates `hostvars[host].regions`, so take it from the template that asked for that."""
+    """Return `hostvars`.
+
+    Ansible omits it while evaluating an expression such as `hostvars[host].regions`. In that case, take it from the enclosing template.
+    """
     if "hostvars" in variables:
         return variables["hostvars"]
-    from ansible._internal._templating._utils import TemplateContext  # there is no public way to the enclosing template
+    from ansible._internal._templating._utils import TemplateContext  # no public API exposes the enclosing template
 
     context = TemplateContext.current()
     while context and "hostvars" not in context.templar.available_variables:

@@ -7,11 +7,14 @@ from pathlib import Path
 
 
 def identify(auth_info: str, operators: str) -> dict[str, str | None]:
-    """Fields for the record. `auth_info` is what sshd's ExposeAuthInfo provides, and `operators` the directory of NAME.pub files."""
+    """Return the operator's key fingerprint and name, for the run record.
+
+    `auth_info` is what sshd's ExposeAuthInfo provides, and `operators` the directory of NAME.pub files.
+    """
     fingerprint = name = None
     if key := re.search(r"^publickey (\S+ \S+)", auth_info, re.MULTILINE):
         with contextlib.suppress(OSError, subprocess.SubprocessError, IndexError):
-            # For a certificate too, this is the fingerprint in sshd's log.
+            # ssh-keygen gives the same fingerprint that sshd logs, even for an SSH certificate.
             fingerprint = subprocess.run(["ssh-keygen", "-lf-"], input=key[1], capture_output=True, text=True, timeout=5).stdout.split()[1]
         with contextlib.suppress(OSError):
             for file in sorted(Path(operators).glob("[!.]*")) if operators else []:

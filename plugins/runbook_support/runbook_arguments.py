@@ -22,20 +22,20 @@ SWITCHES = ("drill", "write", "reboot")
 BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
 KEYWORDS = ("by", "face", "fault", "mode", "renew", "replay", "restore_from", "stage")
 LISTS = ("only", "gone")
-#: Each is a host, or `<host>/<container>`.
+#: Arguments whose value is a host, or `<host>/<container>`.
 HOSTS = ("host", "out", "back")
 COMMON = {"reason", "confirm", "take_over_lock"}
-#: A runbook that ignored one of these would do more than the operator asked for.
+#: Arguments that restrict a run. A runbook that ignored one would do more than the operator asked for.
 RESTRICTING = {"abandon", "by", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
 DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
 SYNONYMS = {"limit": "host", "version": "to"}
 
-#: Inventory name -> what else the host is called: its address and its zone.
+#: A function that returns each host's other names (its addresses and zone), by inventory name.
 Aliases = Callable[[], Mapping[str, Sequence[str]]]
 
 
 def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> str:
-    """Why the run must not start, with the fix; empty if it may. `given` is what Ansible made of the command's -e options."""
+    """Why the run must not start, with the fix; empty if it may. `given` holds the -e options as Ansible parsed them."""
     if (fixed := extra_vars.corrected(command)) != list(command):
         return f"An -e value has spaces or quotes that Ansible would not read as part of it. Quote it:\n  {shlex.join(fixed)}"
     if "_raw_params" in given:
@@ -50,7 +50,7 @@ def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> 
 
 
 def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
-    """The values that replace those in `given`."""
+    """Return replacements for the arguments in `given`: free text as literal strings, and other values in their standard spelling."""
     changed: dict[str, Any] = {}
     for name, value in given.items():
         if name in extra_vars.TEXT:
@@ -58,7 +58,7 @@ def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
                 changed[name] = _literal("" if value is None else str(value))
         elif not re.search(r"\{[{%#]", str(value)) and (usual := _usual(name, value, aliases)) != value:
             changed[name] = usual
-    for name in (*KEYWORDS, *HOSTS):  # what is typed to confirm repeats one of them
+    for name in (*KEYWORDS, *HOSTS):  # if `confirm` repeats one of these arguments, normalize it the same way
         if name in changed and given[name] == given.get("confirm") not in (given.get("key"), given.get("prefix")):
             changed["confirm"] = changed[name]
     if given.get("mode"):  # runbooks and roles read it as `face`
@@ -67,7 +67,7 @@ def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
 
 
 def _literal(text: str) -> str:
-    """A copy without the tag by which Ansible trusts a string as a template."""
+    """Copy the string without Ansible's "trusted as template" tag, so that it is never rendered."""
     return "".join(list(text))
 
 
@@ -87,7 +87,10 @@ def _usual(name: str, value: Any, aliases: Aliases) -> Any:
 
 
 def _host(typed: str, aliases: Mapping[str, Sequence[str]]) -> str:
-    """The inventory name of the only host that is called so; otherwise `typed`, which the runbook then refuses."""
+    """Resolve a host's name, short name, address or zone to its inventory name.
+
+    If no host or several hosts match, return `typed` unchanged for the runbook to reject.
+    """
     wanted = typed.lower().removesuffix(".")
     found = [name for name, others in aliases.items() if wanted in (word.lower() for word in (name, name.partition(".")[0], *others))]
     return found[0] if len(found) == 1 and typed not in aliases else typed
@@ -103,7 +106,7 @@ def _documented(runbook: Path) -> set[str]:
 
 
 def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
-    """A message if this looks like an argument and the runbook would ignore it."""
+    """Return an error message if `name` looks like a runbook argument that this runbook would ignore, else an empty string."""
     if name in taken or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
         return ""
     word = name.lower().replace("-", "_")
@@ -119,7 +122,7 @@ def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
 
 
 def _one_typo_apart(one: str, other: str) -> bool:
-    """Equal but for at most one letter that is added, left out, replaced or swapped with the next."""
+    """Whether the words differ by at most one inserted, deleted or replaced letter, or one swap of adjacent letters."""
     at = next((index for index, (a, b) in enumerate(zip(one, other, strict=False)) if a != b), min(len(one), len(other)))
     one, other = one[at:], other[at:]
     return one[1:] in (other, other[1:]) or one == other[1:] or one[1::-1] + one[2:] == other

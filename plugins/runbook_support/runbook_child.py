@@ -29,20 +29,20 @@ OPTIONS = {
     "become_method": "--become-method",
     "become_user": "--become-user",
 }
-#: In the order in which Ansible prompts for them.
+#: The options that prompt for passwords, in the order in which Ansible prompts.
 PROMPTS = {"conn_pass": "--ask-pass", "become_pass": "--ask-become-pass"}
 ENVIRONMENT = {
     "ANSIBLE_ASK_PASS": "false",
     "ANSIBLE_BECOME_ASK_PASS": "false",
     "ANSIBLE_ASK_VAULT_PASS": "false",
-    # Plain output. ansible-runner's callback rewrites it as soon as it is on the search path.
+    # Force plain output. ansible-runner's callback rewrites the output whenever it is on the search path, so override that path too.
     "ANSIBLE_CALLBACK_PLUGINS": f"{ROOT}/plugins/callback",
     "ANSIBLE_CALLBACKS_ENABLED": "holdfast_evidence",
     "ANSIBLE_STDOUT_CALLBACK": "default",
     "ANSIBLE_LOAD_CALLBACK_PLUGINS": "false",
     "ANSIBLE_NOCOLOR": "true",
     "ANSIBLE_FORCE_COLOR": "false",
-    # An ad hoc command does not run the callback holdfast_config.
+    # Pass the settings that the callback holdfast_config would apply, because ad hoc commands do not run it.
     "ANSIBLE_PRECEDENCE": ",".join(play_settings.precedence()),
     "ANSIBLE_LOOKUP_PLUGINS": ":".join([f"{ROOT}/plugins/lookup", *constants.DEFAULT_LOOKUP_PLUGIN_PATH]),
     "ANSIBLE_VARS_PLUGINS": ":".join([f"{ROOT}/plugins/vars", *constants.DEFAULT_VARS_PLUGIN_PATH]),
@@ -51,7 +51,7 @@ ENVIRONMENT = {
 
 @dataclasses.dataclass(repr=False)
 class Launcher:
-    """`loader` holds the vault passwords; `passwords` are those for SSH and become."""
+    """Starts Ansible child processes. `loader` holds the vault passwords; `passwords` are those for SSH and become."""
 
     loader: Any
     passwords: dict[str, str | None]
@@ -61,14 +61,14 @@ class Launcher:
 
         def piped(content: bytes) -> int:
             reader, writer = os.pipe()
-            with open(writer, "wb") as pipe:  # a password fits its buffer
+            with open(writer, "wb") as pipe:  # does not block: a password fits in the pipe's buffer
                 pipe.write(content)
             pipes.append(reader)
             return reader
 
         prompted = {option: self.passwords[name] for name, option in PROMPTS.items() if self.passwords.get(name)}
         stdin = piped("".join(f"{password}\n" for password in prompted.values()).encode(errors="surrogateescape"))
-        # Ansible strips the spaces around a password unless a script prints it.
+        # Ansible would strip the whitespace around a piped password. Such a password can only come from a script, so pass the script.
         vault_ids = [
             f"{label}@/dev/fd/{piped(secret.bytes)}" if secret.bytes == secret.bytes.strip() else f"{label}@{secret.filename}"
             for label, secret in self.loader._vault.secrets or ()
@@ -76,7 +76,7 @@ class Launcher:
         if vault_ids:
             environment["ANSIBLE_VAULT_IDENTITY_LIST"] = ",".join(vault_ids)
         command = [str(Path(sys.argv[0]).with_name(program)), *arguments, *prompted]
-        if not os.access(command[0], os.X_OK):  # python -m ansible playbook
+        if not os.access(command[0], os.X_OK):  # Ansible was started as `python -m ansible playbook`
             command[:1] = [sys.executable, "-m", "ansible", program.partition("-")[2] or "adhoc"]
         command += [f"--inventory={source}" for source in context.CLIARGS["inventory"]]
         command += [f"--extra-vars={value}" for value in context.CLIARGS["extra_vars"]]
@@ -97,7 +97,10 @@ class Launcher:
 
 
 def wait(process: subprocess.Popen[bytes], seconds: float) -> tuple[int | None, str]:
-    """The exit code (None after a timeout) and any piped output. After a timeout or Ctrl-C, SIGTERM makes Ansible stop its workers too."""
+    """Wait for the process, and return the exit code (None after a timeout) and any piped output.
+
+    After a timeout or Ctrl-C, SIGTERM makes Ansible stop its workers too.
+    """
     try:
         output = process.communicate(timeout=seconds)[0]
     except subprocess.TimeoutExpired as late:

@@ -32,7 +32,7 @@ class Undo:
 
     @property
     def always(self) -> bool:
-        """Whether it also runs after the switch has begun, because it only removes temporary resources."""
+        """Whether this undo step runs even after phase 5 Switch has begun. Such steps only remove temporary resources."""
         return bool(self.what.get("always"))
 
 
@@ -47,7 +47,7 @@ def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) ->
 
 
 class LiteralDumper(yaml.SafeDumper):
-    """Writes values that were rendered once already, such as an operator's reason, so that Ansible does not render them again."""
+    """Tags strings that contain Jinja delimiters as !unsafe, so that Ansible does not render values such as `reason` a second time."""
 
 
 LiteralDumper.add_representer(
@@ -71,7 +71,7 @@ def write(file: Path, undo: list[Undo]) -> None:
         plays.append(play | {"tasks": [task]})
     plain = json.loads(json.dumps(plays))  # PyYAML cannot dump Ansible's str subclasses
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
-    for name in ("group_vars", "callback_plugins"):  # the same variables and settings as a runbook
+    for name in ("group_vars", "callback_plugins"):  # link these so that the rollback gets a runbook's variables and settings
         if not (link := file.with_name(name)).is_symlink():
             link.symlink_to(ROOT / "playbooks" / name)
 
@@ -101,7 +101,7 @@ def start_module(
 ) -> Callable[[], list[str]]:
     """Start a module or action of role `evidence`. The returned function waits for it, and returns the hosts on which it failed.
 
-    No thread, because this also runs in exit handlers.
+    This uses no thread, because it also runs in exit handlers.
     """
     if not hosts:
         return list

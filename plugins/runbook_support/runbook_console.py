@@ -80,7 +80,7 @@ class Console:
             self._printed_at = time.monotonic()
 
     def _write(self, text: str) -> None:
-        """Unbuffered: a worker that is forked meanwhile must not inherit the lock of sys.stdout."""
+        """Write to stdout's file descriptor directly, so that a worker forked meanwhile cannot inherit sys.stdout's lock while held."""
         with contextlib.suppress(OSError):
             os.write(sys.stdout.fileno(), text.encode(errors="replace"))
 
@@ -93,7 +93,7 @@ class Console:
         self.progress(f"{report['number']} {report['title']:<20} {result:<11} {report['seconds']:6.1f} s")
 
     def message(self, host: str, message: Any) -> None:
-        """`host` is empty if the task ran once for all hosts."""
+        """Print a task's message. `host` is empty if the task ran once for all hosts."""
         text = "\n".join(f"    {host and f'{host}: '}{line}" for line in lines(message))
         if text != self._previous:  # a role that runs in two plays gives its advice twice
             self.progress(text)

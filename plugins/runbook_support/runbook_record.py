@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-#: `prefix`, like `key`, is part of a user's key.
+#: Names of arguments whose values are not recorded. `prefix` is included because, like `key`, it reveals a user's key or part of one.
 SECRET = re.compile(r"password|secret|passphrase|token|key|^prefix$", re.IGNORECASE)
 HIDDEN = "(not recorded)"
 SLOWEST = 5

@@ -28,10 +28,10 @@ class Failure:
     """A task that failed on a host, or could not reach it."""
 
     task: str
-    #: May name users' keys, so it is shown but not recorded.
+    #: The message may contain users' keys, so it is shown but not recorded.
     message: str
     is_check: bool
-    #: It ran once for all hosts, so the host is not part of the cause.
+    #: Whether the task ran once for all hosts. If so, the reported cause does not name the host.
     once: bool
 
     @classmethod
@@ -83,7 +83,7 @@ class Stop:
         if first and first.is_check and not self.lost:
             where = "" if first.once else f", on {', '.join(self.failures)}"
             cause = f"The run ended in {self.title}{where}: {first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
-            # Such a message may ask for other arguments, so the same command is not repeated.
+            # Do not suggest repeating the same command: a failed check's message may ask for other arguments.
             return [("Cause", cause if state in cause else f"{cause} {state}"), *([("Next", self._next())] if self.next_step else [])]
         cause = f"{self._cause()} {state}\n{first.message if first else ''}".rstrip()
         return [("Cause", cause), ("Next", self._next() + ("" if self.next_step else same_command()))]

@@ -56,13 +56,16 @@ def check_vault(loader: Any, directory: str) -> None:
         raise AnsibleError(explain(problem)) from None
     try:
         leftovers.check_copies(inventory, passwords)
-    except Problem as problem:  # must not stop a failover; commands that deploy or change tokens refuse by themselves
+    except Problem as problem:  # only warn, so as not to block a failover; commands that deploy or change tokens do their own check
         Display().warning(explain(problem))
 
 
 @functools.cache
 def check_token_files(group: Any) -> None:
-    """Another ansible.cfg may not enable the inventory plugin holdfast_other_files, and the run would print the token as a host name."""
+    """Fail if Ansible parsed a token file as an inventory, because the run would print the token as a host name.
+
+    This can happen under another ansible.cfg that does not enable the inventory plugin holdfast_other_files.
+    """
     for host in group.get_hosts():
         if (file := host.vars.get("inventory_file") or "").endswith(".token"):
             raise AnsibleError(f"Ansible read the token file {file} as a list of hosts. Move it out of the inventory.")

@@ -28,7 +28,7 @@ from ansible.plugins.vars import BaseVarsPlugin
 @functools.cache
 def ssh_args(known_hosts: str) -> str:
     """Add `known_hosts` to ssh_args as a global file, which ssh reads in addition to the user's own and never writes."""
-    connection_loader.get("ssh", class_only=True)  # defines its settings
+    connection_loader.get("ssh", class_only=True)  # loading the plugin registers the ssh_args setting
     configured = constants.config.get_config_value("ssh_args", plugin_type="connection", plugin_name="ssh")
     quoted = known_hosts.replace("\\", "\\\\").replace('"', '\\"')
     option = f'GlobalKnownHostsFile="{quoted}" /etc/ssh/ssh_known_hosts'

@@ -12,9 +12,9 @@ from ..progress import Problem
 LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 #: A region or zone name. It becomes part of group names, HAProxy server names and DNS records.
 REGION_OR_ZONE = re.compile("[a-z0-9]([a-z0-9_-]{0,48}[a-z0-9])?")
-#: Ansible would confuse a host of such a name with the group, or with the control machine.
+#: Reserved host names. Ansible would confuse such a host with the group of that name, or with the control machine.
 RESERVED = re.compile("all|ungrouped|localhost|zones|operations|monitors|name_servers|holdfast")
-#: Must match the patterns in role backup; a test compares them.
+#: Valid backup repository URLs. Must match the patterns in roles/backup; a test compares them.
 REPOSITORIES = {
     "s3": r"^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$",
     "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
@@ -22,7 +22,7 @@ REPOSITORIES = {
 #: Must match the limit in role network; a test compares them.
 MAX_ROUND_TRIP_MS = 100
 HOST_FORMAT_HINT = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
-#: ipaddress.is_private would also match the ranges for documentation.
+#: The private address ranges. Listed here because ipaddress.is_private also matches the ranges reserved for documentation.
 PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
 
 
@@ -54,7 +54,7 @@ class Host:
     region: str = ""
     zone: str = ""
     public: str = ""  # its public address, behind NAT
-    ssh: str = ""  # where SSH connects, if not to one of its addresses
+    ssh: str = ""  # the name or address for SSH, if it is neither `address` nor `public`
 
     @property
     def may_be_behind_nat(self) -> bool:
@@ -78,7 +78,7 @@ class Decisions:
     backups: str
     alerts: Receiver | None = None
     jump_host: str = ""
-    regions_apart: bool = False  # they reach each other only at public addresses
+    regions_apart: bool = False  # the regions reach each other only at public addresses
     round_trip_ms: int = 0  # between the zones, if they are separate sites
 
 
@@ -168,7 +168,7 @@ def regions_apart(text: str, given: list[Host]) -> bool:
 
 
 def round_trip(text: str) -> int:
-    """Milliseconds between the two most distant sites, as ping prints them; 0 if the zones are not separate sites."""
+    """Parse the round-trip time between the two most distant sites, in ms. Return 0 if the zones are not separate sites."""
     if text.lower() in ("", "no", "none"):
         return 0
     if not (number := re.fullmatch(r"([0-9]{1,6}(\.[0-9]+)?) ?(ms)?", text.lower())):

@@ -8,9 +8,10 @@ import json
 import re
 from collections.abc import Sequence
 
-#: Runbook arguments that hold free text. Clients choose the keys, so these are never templates.
+#: Runbook arguments that hold free text. They are never rendered as templates, because clients choose the names of keys.
 TEXT = ("reason", "key", "prefix", "confirm", "take_over_lock")
-#: The other runbook arguments whose names have no underscore, as those of role and connection variables do.
+#: The other runbook arguments without an underscore in their names. Names with one, such as role and connection variables, are recognized
+#: without a list.
 PLAIN = "abandon back by drill face fault gone host mode node only out reboot renew replay stage to undo without write".split()
 
 OPTION = re.compile(r"-[bCDJkKv]*e=?|--ex[a-z-]*=?")
@@ -35,7 +36,7 @@ def corrected(command: Sequence[str]) -> list[str]:
         if text[:1] in ("@", "{", "[") or "=" not in text:
             result += typed
             continue
-        stray = []  # split off by the shell
+        stray = []  # the remaining words of an unquoted value, which the shell split off
         while rest and not rest[0].startswith("-") and not rest[0].endswith((".yml", ".yaml")):
             stray.append(rest.pop(0))
         pairs = _pairs(" ".join([text, *stray]))
@@ -45,7 +46,10 @@ def corrected(command: Sequence[str]) -> list[str]:
 
 
 def _pairs(text: str) -> list[str]:
-    """Split before each NAME=. After unquoted free text only a name that Holdfast could have starts a new pair."""
+    """Split `text` into NAME=VALUE pairs.
+
+    After unquoted free text, NAME= starts a new pair only if NAME is a known argument or contains an underscore.
+    """
     starts = [0]
     for word in list(WORD.finditer(text))[1:]:
         name = re.match(r"([^\s=\"']+)=", word[0])

@@ -16,7 +16,7 @@ QUESTIONS = {
 
 
 def missing_for_alerts(inventory: Path, defined: Sequence[str]) -> list[str]:
-    """The secrets of receivers from `init` that the inventory's files refer to, and that are not among the `defined` variables."""
+    """The vault variables for alert receivers (RECEIVERS) that the inventory refers to, but that are missing from `defined`."""
     text = "\n".join(file.read_text(errors="replace") for file in variable_files(inventory))
     names = (receiver.variable for receiver in RECEIVERS.values())
     return [name for name in names if name not in defined and re.search(rf"(?m)^[^#\n]*\{{\{{ {name} \}}\}}", text)]

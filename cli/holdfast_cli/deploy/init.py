@@ -42,7 +42,8 @@ YAML_KEYWORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
-#: In the inventory and not a role default, so that existing deployments keep their limits.
+#: The rate limit for tokens. It is written into new inventories instead of being a role default, so that existing deployments keep their
+#: limits.
 TOKEN_LIMIT = "app_token_rate_limits: 60000 per minute  # for each token without a limit of its own"  # noqa: S105
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
@@ -79,7 +80,10 @@ def main(arguments: list[str], name: str) -> int:
 
 
 def _claim_state_directory(folder: Path, name: str) -> str:
-    """A directory in the home directory that no other inventory uses. playbooks/secrets.yml reads and writes the same owner file."""
+    """Choose and create a state directory under $HOME that no other inventory uses.
+
+    Its file `inventory` records which inventory owns it. playbooks/secrets.yml reads and writes the same file.
+    """
     owner = f"{folder.resolve()}\n"
     for suffix in itertools.chain([""], (f"-{number}" for number in itertools.count(2))):
         state = Path.home() / f"holdfast-{name}{suffix}"
@@ -191,7 +195,7 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
     # One monitor and name server per region, so that monitoring and DNS survive the loss of either.
     monitors = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
     if answers.round_trip_ms and len(regions) == 1:
-        monitors = zones[:2]  # a dedicated operations host may share a site with either
+        monitors = zones[:2]  # not the operations host, which may share a site with the other monitor
     lines = [
         "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
         "all:",

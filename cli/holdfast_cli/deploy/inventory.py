@@ -53,15 +53,16 @@ class Inventory:
 
 
 def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], environment: dict[str, str], keys: Sequence["Key"] = ()) -> Any:
-    """The value of a variable from these files of playbooks/vars. None if Ansible cannot read the inventory that the arguments name.
+    """Evaluate `variable` with `files` from playbooks/vars loaded. Return None if Ansible cannot read the inventory in `arguments`.
 
     `keys` replace the environment's vault passwords, so that nobody is prompted twice.
     """
     variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in files]
     command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
-    # Encoded, because Ansible masks words that equal a password.
+    # Base64-encode the value, because Ansible masks any output that equals a password.
     command += ["-m", "ansible.builtin.debug", "-a", "msg={{ " + variable + " | to_json | b64encode }}"]
-    if keys and all(key.password == key.password.strip() for key in keys):  # Ansible strips a file's content, but not a script's output
+    # Passwords with surrounding whitespace cannot be piped: Ansible strips a file's content, though not a script's output.
+    if keys and all(key.password == key.password.strip() for key in keys):
         replaced = ("ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST", "ANSIBLE_ASK_VAULT_PASS")
         environment = {name: value for name, value in environment.items() if name not in replaced}
     with contextlib.ExitStack() as stack:
@@ -77,7 +78,7 @@ def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], envi
     if refusal := re.search(r"\[ERROR\]: Vault: (.*?)\. Fix: (.*)", done.stderr):
         raise Problem(f"{refusal[1]}. Nothing was changed", refusal[2])
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
-    if "no vault secrets" in done.stdout + done.stderr:  # another encrypted file
+    if "no vault secrets" in done.stdout + done.stderr:  # an encrypted file other than the vault could not be opened
         cause = "the vault password is wrong" if "Decryption failed" in done.stdout + done.stderr else "there is no vault password"
         fix = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
         raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", fix)

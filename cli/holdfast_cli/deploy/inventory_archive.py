@@ -15,9 +15,9 @@ from .inventory_files import GIT_FILES
 REPOSITORY, FILE = "_inventory", "inventory.vault"
 #: The entries to archive when -i names a file, whose directory may also hold unrelated files.
 PARTS = ("group_vars", "host_vars", "pki", "operators", "templates", "images.lock.yml", "versions.lock.yml", "sbom")
-#: New hosts have new SSH keys, and playbooks/monitoring.yml regenerates its files.
+#: Entries that are not archived: replacement hosts have new SSH keys, and playbooks/monitoring.yml regenerates its files.
 SKIPPED = ("known_hosts", "known_hosts.old", "monitoring")
-#: Rewritten by every rollout. A recovery rebuilds the images, so older ones do no harm.
+#: Entries that every rollout rewrites. Outdated copies in the archive do no harm, because a recovery rebuilds the images.
 GENERATED = ("images.lock.yml", "versions.lock.yml", "sbom")
 #: Where files that the inventory refers to outside its directory are unpacked. Ansible skips hidden directories.
 OUTSIDE = ".outside"
@@ -25,7 +25,10 @@ OUTSIDE = ".outside"
 
 @dataclass(frozen=True)
 class Archive:
-    """`files`: relative path -> (executable, Base64). `outside`: name below OUTSIDE -> original path."""
+    """The contents of an inventory archive.
+
+    `files` maps relative paths to (is executable, Base64 content). `outside` maps names below OUTSIDE to their original paths.
+    """
 
     holdfast: str
     hosts: list[str]
@@ -68,7 +71,7 @@ class Archive:
 
 
 def _with_lf(encoded: str) -> str:
-    """Undoes core.autocrlf, which leaves binary files alone."""
+    """Convert CRLF to LF in Base64-encoded content, to undo Git's core.autocrlf. Like Git, leave binary files unchanged."""
     data = base64.b64decode(encoded)
     return encoded if b"\0" in data else base64.b64encode(data.replace(b"\r\n", b"\n")).decode()
 

@@ -4,13 +4,13 @@ import os
 import re
 from pathlib import Path
 
-#: Never a source, whatever it contains: tokens, copies from editors and merge tools, and other tools' files.
+#: Names of files that are never inventory sources: tokens, copies from editors and merge tools, and other tools' files.
 OTHER_NAMES = re.compile(
     r"\.(token|old|new|rej|save|backup|example|sample|log|tf|tfvars|tfstate|mk)$|_(BACKUP|BASE|LOCAL|REMOTE)_\d+(\.|$)|^#"
     r"|^((GNU)?[Mm]akefile|[Jj]ustfile|Dockerfile|Jenkinsfile|Vagrantfile|CODEOWNERS|LICEN[CS]E|README|requirements\.ya?ml|pyproject\.toml)$"
 )
 KIT = re.compile(rb"^\W*vault_password *=", re.MULTILINE)
-#: Loose on purpose: a source with a syntax error must reach Ansible and fail the run.
+#: Matches content that looks like an inventory source. Loose on purpose: a source with a syntax error must reach Ansible and fail the run.
 SOURCE = re.compile(
     rb"""\b(hosts|children|vars|plugin)["']?\s*:  # YAML or JSON
     | ^[\w-]+:\s*(\{\})?\s*$                     # a YAML group
@@ -31,5 +31,5 @@ def may_be_source(file: Path) -> bool:
     content = file.read_bytes()
     if os.access(file, os.X_OK) and (content.startswith(b"#!") or b"\0" in content):  # a dynamic inventory
         return True
-    content = content.replace(b"\0", b"")  # UTF-16
+    content = content.replace(b"\0", b"")  # so that the patterns also match UTF-16 text
     return bool(SOURCE.search(content)) and not (b"[kit]" in content and KIT.search(content))

@@ -31,7 +31,10 @@ STORE = "while the deployment runs, `holdfast-deploy backup -i INVENTORY` stores
 
 
 def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) -> int:
-    """Prints a kit only after it has opened the stored inventory. Errors go to stderr, because the output is usually redirected."""
+    """Print the recovery kit, after checking that it can open the inventory's backup.
+
+    Errors go to stderr, because stdout is usually redirected.
+    """
     about = "Print the recovery kit, after testing it against the backup repository. Needs restic. Other options go to Ansible."
     parser = argparse.ArgumentParser(f"{name} kit", description=about)
     parser.add_argument("-i", "--inventory", required="ANSIBLE_INVENTORY" not in environment)
@@ -77,7 +80,7 @@ def trust_new_hosts(arguments: Sequence[str], environment: dict[str, str]) -> li
     given = site.understood([word for word in arguments if word not in ("--check", "-C")])
     rest = [word for word in arguments if word != "--accept-host-keys"]
     if given:
-        # The runbook's own free text must not reach an Ansible that would treat it as a template.
+        # Omit free-text arguments such as `reason`: outside a runbook, Ansible would render them as templates.
         variables = [f"-e{text}" for text in given.extra_vars if not re.search(rf"\b({'|'.join(extra_vars.TEXT)})\b", text)]
         if inventory := read_inventory([*(f"-i{source}" for source in given.inventory), *variables], environment):
             site._trust_host_keys(ssh.look(inventory.connections), given.accept_host_keys)
@@ -142,7 +145,10 @@ def _save_password(path: Path, password: str) -> None:
 
 
 def _script_output(path: Path) -> str | None:
-    """Ansible runs a password file that is executable. The script may prompt, and its errors go to the terminal."""
+    """Run the password file if it is executable, as Ansible does, and return its output; otherwise return None.
+
+    The script may prompt, and its errors go to the terminal.
+    """
     if not os.access(path, os.X_OK):
         return None
     options = ["--vault-id", "default"] if path.stem.endswith("-client") else []

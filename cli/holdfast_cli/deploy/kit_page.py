@@ -1,6 +1,6 @@
 """The recovery kit as text that survives being printed and retyped. Messages give line numbers, and never quote a line.
 
-Checksums only locate typos. A kit opens without them, as 0.2.0 printed it, and after a value was changed on purpose.
+Checksums only locate typos. A kit still works if they are missing (0.2.0 printed none), or if a value was changed on purpose.
 """
 
 import re
@@ -26,17 +26,17 @@ If every host and the control machine are lost:
  5. In {folder}, enter the new addresses and your SSH key. Keep the hosts' names. If the name servers moved, update the glue records.
  6. holdfast-deploy run recover -i {folder} -e 'reason="every host was lost"'"""
 WIDTH = 80
-#: Starts the rest of a line that was too long.
+#: The prefix of a continuation line, used when a long line is wrapped.
 CONTINUED = "..."
 REQUIRED = ("hosts", "repository", "repository_password", "vault_password")
 NAMES = (*REQUIRED, "ca", *(name for names in CREDENTIALS.values() for name in names))
-#: Other names need a space before the =, which tells them from Base64.
+#: Matches a `name = value` line. A name that is not in NAMES needs a space before the =, to distinguish it from padded Base64.
 FIELD = re.compile(rf"({'|'.join(NAMES)}|[\w-]+(?= ))\s*=\s*(.*)", re.IGNORECASE)
 Kit = dict[str, str]
 
 
 class Line(NamedTuple):
-    """`text` is without the field's name and the indentation. `separator` joins it to the line before."""
+    """One line of a field's value. `text` excludes the field's name and the indentation. `separator` joins it to the previous line."""
 
     number: int
     text: str

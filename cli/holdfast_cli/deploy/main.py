@@ -84,7 +84,7 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def _run(words: list[str]) -> int:
-    """Only the command and the runbook's name are parsed here: the rest belongs to the program that runs next."""
+    """Dispatch the command. Only the command and the runbook's name are parsed here: the rest belongs to the program that runs next."""
     if words[0] == "help":
         words = ["--help"]
     elif words[0].startswith("runbooks/"):
@@ -188,7 +188,10 @@ def _check_quoting(runbook: Path, arguments: list[str]) -> None:
 
 
 def _keep_callback() -> None:
-    """Add our callback to the user's ANSIBLE_CALLBACK* variables, which override ansible.cfg. It keeps reasons and keys literal."""
+    """Add our callback to the user's ANSIBLE_CALLBACK* variables, which override ansible.cfg.
+
+    The callback stops Ansible from rendering arguments such as `reason` and `key` as templates.
+    """
     for name, ours in (
         ("ANSIBLE_CALLBACKS_ENABLED", ",holdfast_evidence"),
         ("ANSIBLE_CALLBACK_PLUGINS", f":{paths.ROOT}/plugins/callback"),

@@ -21,7 +21,8 @@ from ..progress import Problem, Report
 from . import team, vault_options
 from .inventory import evaluate
 
-#: Exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. This program itself runs without libraries.
+#: A script that exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. It runs in a subprocess, because
+#: this process may lack the cryptography package.
 DECRYPT = """import sys; from cryptography.hazmat.primitives.serialization import load_pem_private_key
 load_pem_private_key(open(sys.argv[1], "rb").read(), sys.stdin.buffer.read())"""
 NEXT = """
@@ -33,7 +34,7 @@ The CA is now {inventory}/pki/ca.pem; point clients on this machine to it. Next:
 
 @dataclass(frozen=True)
 class State:
-    """Where the inventory's variables point now."""
+    """The paths and secrets that the inventory's variables currently resolve to."""
 
     inventory: Path
     state_directory: Path
@@ -101,7 +102,10 @@ def _read(options: list[str], environment: dict[str, str]) -> State:
 
 
 def _checked_ca(state: State) -> dict[str, bytes]:
-    """The CA's files by their path below pki/, including those of a rotation in progress. Issued certificates are on the hosts."""
+    """Read and check the CA's files, and return their contents by path below pki/.
+
+    Includes the files of a rotation in progress, but not issued certificates, which are on the hosts.
+    """
     if not state.token_hashes:
         raise Problem(f"{state.inventory} has no vault with vault_app_api_tokens", "deploy it with site; it has no state to move yet")
     others = {f"rotation/{path.name}": path for path in state.ca_key_file.parent.glob("rotation/*.*")}

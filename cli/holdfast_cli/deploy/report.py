@@ -34,12 +34,15 @@ def main(arguments: list[str], name: str, env: dict[str, str]) -> int:
 
 
 def day(text: str) -> date:
-    """argparse names this function in its error message."""
+    """Parse a YYYY-MM-DD date. This wrapper exists because argparse shows the function's name in its error message."""
     return date.fromisoformat(text)
 
 
 def _collect(options: list[str], name: str, env: dict[str, str]) -> list[str]:
-    """Returns arguments for `holdfast evidence period`. A host that fails is a finding of the report, not an error."""
+    """Collect the run records from the hosts, and return the arguments for `holdfast evidence period`.
+
+    A host that fails is listed in the report and does not fail the command.
+    """
     print("Collecting records from the hosts ...", flush=True)
     retry = f"{name} records {shlex.join(options)}"
     with tempfile.TemporaryDirectory() as directory:

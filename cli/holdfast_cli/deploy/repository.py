@@ -21,9 +21,10 @@ from typing import Any
 
 #: How long restic may go without downloading anything. By itself it retries for 15 minutes.
 OPEN_SECONDS, STALL_SECONDS = 60, 300
-#: Three days of one node's backups are 3,700 small files to read, each costing up to four round trips. restic's default is 5.
+#: restic's connection limit, raised from its default of 5. Three days of one node's backups are 3,700 small files to read, each costing up
+#: to four round trips.
 CONCURRENT_REQUESTS = 64
-#: sshd drops connections beyond ten that are still logging in.
+#: Limits concurrent restic processes, because sshd starts to drop connections when ten are still logging in.
 PROCESSES = threading.Semaphore(8)
 SFTP = re.compile(r"sftp:(?://)?(?P<user>[^@]+)@(?P<host>[^:/]+)(?::(?P<port>\d+))?")
 SSH_CONFIG = """Host repository
@@ -42,12 +43,17 @@ SSH_CONFIG = """Host repository
   ConnectTimeout 20
   ServerAliveInterval 15
 """
-#: What `access` must have besides `repository` and `repository_password`. S3 may also have `ca`, a certificate in PEM format.
+#: The keys that the `access` mapping needs for each backend, besides `repository` and `repository_password`. S3 may also have `ca`, a
+#: certificate in PEM format.
 CREDENTIALS = {"s3": ("s3_key_id", "s3_secret_key"), "sftp": ("ssh_key", "host_keys")}
 
 
 class RepositoryError(Exception):
-    """The message names the repository and quotes restic. `fix` may name {repository}, {repository_password}, {login} and {identity}."""
+    """A repository could not be read.
+
+    The message names the repository and quotes restic. `fix` may contain the placeholders {repository}, {repository_password}, {login} and
+    {identity}.
+    """
 
     summary, fix = "cannot be read", "resolve that error, then run the same command again"
 
@@ -84,7 +90,8 @@ class Damaged(RepositoryError):
     summary, fix = "is damaged", "restore the repository from the bucket's old versions or the server's snapshots"
 
 
-#: restic exits with 1 for most failures, so its output and ssh's decide. The first match wins: later ones are often its consequences.
+#: Patterns that classify a failure by the output of restic and ssh, because restic exits with 1 for most failures. The first match wins:
+#: errors further down are often consequences of those above.
 SYMPTOMS: dict[type[RepositoryError], str] = {
     NotInstalled: r"executable file not found|unsupported repository version",
     NoSpace: r"no space left|quota exceeded",
@@ -104,7 +111,7 @@ def seconds(stamp: str) -> float:
 
 @contextlib.contextmanager
 def opened(access: Mapping[str, str], name: str) -> Iterator[Repository]:
-    """The repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory. Raises RepositoryError."""
+    """Open the repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory. Raises RepositoryError."""
     with tempfile.TemporaryDirectory(prefix="holdfast-restic-") as directory:
         repository = Repository(access, name, Path(directory))
         repository.run("cat", "config", timeout=OPEN_SECONDS)
@@ -112,19 +119,22 @@ def opened(access: Mapping[str, str], name: str) -> Iterator[Repository]:
 
 
 class Repository:
-    """Never takes a lock, and may be shared by threads. restic's cache and all downloads are kept in `directory`."""
+    """A read-only restic client, which never locks the repository and may be shared by threads.
+
+    restic's cache and all downloads are kept in `directory`.
+    """
 
     def __init__(self, access: Mapping[str, str], name: str, directory: Path) -> None:
         self._access, self.url, self.directory = access, f"{access['repository'].rstrip('/')}/{name}", directory
 
     def snapshots(self) -> list[dict[str, Any]]:
-        """Oldest first, and at least one."""
+        """Return the snapshots, oldest first. Raises Empty if there are none."""
         if not (found := json.loads(self.run("snapshots", "--json") or "[]")):
             raise Empty(f"{self.url} has no snapshot")
         return sorted(found, key=lambda snapshot: seconds(snapshot["time"]))
 
     def run(self, *arguments: str, timeout: float | None = None) -> bytes:
-        """restic's output. It is stopped when nothing in `directory` has changed for `timeout` seconds."""
+        """Run restic and return its output. Stop restic if nothing in `self.directory` has changed for `timeout` seconds."""
         if not shutil.which("restic"):
             raise NotInstalled("restic is not installed")
         timeout = timeout or STALL_SECONDS
@@ -165,7 +175,7 @@ class Repository:
         return otherwise(f"{self.url} {otherwise.summary}: {' / '.join(lines[-5:])[-600:]}")
 
     def _options(self, directory: Path) -> list[str]:
-        """Write the credentials into `directory`, so that they appear in no command line."""
+        """Return restic's options. The credentials are written to files in `directory`, so that they appear in no command line."""
         access, kind = self._access, self.url.partition(":")[0]
         if missing := [name for name in CREDENTIALS.get(kind, ()) if not access.get(name)]:
             raise AccessDenied(f"{self.url} needs {' and '.join(missing)}")

@@ -14,7 +14,8 @@ from . import ssh_failures
 
 #: Timeouts for connecting, and for the whole command.
 CONNECT_TIMEOUT_SECONDS, COMMAND_TIMEOUT_SECONDS = 10, 40
-#: Run with sh, whatever the login shell is. A node's role file marks a host that holds data, and is visible without root.
+#: The probe, which runs under sh whatever the login shell is. It detects a host with data by a node's `role` file, which is visible without
+#: root.
 PROBE_SCRIPT = """. /etc/os-release; echo "system ${ID:-unknown} ${VERSION_ID:-}"
 command -v python3 > /dev/null && echo python
 ls /etc/holdfast/redis/*/role > /dev/null 2>&1 && echo used

@@ -23,7 +23,7 @@ def settings(ssh: Sequence[str], target: str) -> dict[str, list[str]]:
 
 
 def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[str, str]:
-    """Return (cause, fix). `ssh` is the command without its target, and `errors` its stderr."""
+    """Diagnose a failed login, and return (cause, fix). `ssh` is the command without its target, and `errors` its stderr."""
     used = settings(ssh, address)
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
         forget = re.search("ssh-keygen -f .*", errors)  # Debian's ssh prints the complete command

@@ -16,7 +16,7 @@ def variable_files(inventory: Path) -> list[Path]:
 
 
 def command(inventory: Path, typed: str, name: str) -> str:
-    """A playbook_command without this machine's paths. `typed` is the argument of -i."""
+    """Build a value for playbook_command that has none of this machine's paths. `typed` is the argument of -i."""
     path = os.path.normpath(typed)
     return f"{name} <playbook> -i {shlex.quote(inventory.resolve().name if path.startswith(('/', '.')) else path)}"
 
@@ -26,7 +26,7 @@ def command_setting(playbook_command: str) -> str:
 
 
 def pin_command(inventory: Path, typed: str, name: str) -> None:
-    """Set playbook_command, whose default has this machine's paths and is written to the hosts."""
+    """Set playbook_command unless the inventory already does. Its default would write this machine's paths to the hosts."""
     lines = [line for file in variable_files(inventory) for line in file.read_text(errors="replace").splitlines()]
     if not any(re.match(r"[^#]*\bplaybook_command\b", line) for line in lines):
         (inventory / "group_vars/all").mkdir(parents=True, exist_ok=True)

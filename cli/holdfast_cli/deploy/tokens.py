@@ -37,7 +37,11 @@ OLD = ".old"
 
 @dataclass(frozen=True)
 class Tokens:
-    """`entries` are what the hosts would get. `store` is a vault with the variable `name`, or a directory with a JSON file of that name."""
+    """An inventory's client tokens, and where they are stored.
+
+    `entries` are the tokens that would be deployed. `store` is a vault with the variable `name`, or a directory with a JSON file of that
+    name.
+    """
 
     entries: list[Entry]
     store: Path
@@ -199,7 +203,7 @@ def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], option
 
 
 def _edited_directory(tokens: Tokens, wanted: list[Entry]) -> str:
-    if (tokens.store / "rotation.json").exists():  # its next stage would rewrite the file from that journal
+    if (tokens.store / "rotation.json").exists():  # the rotation's next stage would overwrite our edit from rotation.json
         raise Problem("a rotation of secrets is in progress. Nothing was changed", "finish it with rotate_secrets -e stage=drop")
     return json.dumps(wanted, indent=1)
 

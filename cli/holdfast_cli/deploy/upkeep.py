@@ -13,7 +13,8 @@ from typing import NamedTuple
 
 from .. import paths
 
-#: Findings that upkeep itself resolves, that only remind of other routine work, or whose cause is outside Holdfast.
+#: Health findings that do not stop upkeep: it resolves them itself, they are reminders of other routine work, or their cause is outside
+#: Holdfast.
 ROUTINE = ["AcmeOrderFails", "Certificate*", "DrillOverdue", "ImageUpdatesPending", "LogForwardingFails", "RebootPending", "UpkeepOverdue"]
 
 
@@ -62,13 +63,13 @@ def main(arguments: list[str], name: str) -> int:
 
 
 def _run(command: list[str]) -> tuple[int, int]:
-    """The command's exit code, and the signal that this process received meanwhile, or 0."""
+    """Run the command. Return its exit code, and the signal that this process received meanwhile (0 if none)."""
     received = 0
 
     def stop(number: int, _frame: object) -> None:
         nonlocal received
         received = number
-        if number == signal.SIGTERM:  # a terminal sends SIGINT to the command itself
+        if number == signal.SIGTERM:  # SIGINT needs no forwarding: the terminal also sends it to the command
             process.terminate()
 
     with subprocess.Popen(command, stdin=subprocess.DEVNULL) as process:

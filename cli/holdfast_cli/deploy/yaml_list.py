@@ -8,7 +8,10 @@ import yaml
 
 
 def edited(text: str, variable: str, removed: Collection[int], added: Sequence[Mapping[str, Any]]) -> str | None:
-    """`removed` are positions in the list. None if no top-level `variable` is a list with items. Raises yaml.YAMLError."""
+    """Return `text` with the list `variable` edited: drop the items at the positions in `removed`, and append `added`.
+
+    Return None unless `variable` is a non-empty top-level list. Raises yaml.YAMLError.
+    """
     text += "" if text.endswith("\n") else "\n"
     root = yaml.compose(text, yaml.SafeLoader)
     found = [value for key, value in root.value if key.value == variable] if isinstance(root, yaml.MappingNode) else []
@@ -30,7 +33,10 @@ def edited(text: str, variable: str, removed: Collection[int], added: Sequence[M
 
 
 def _lines_of(item: yaml.Node, text: str, lines: Sequence[str]) -> slice:
-    """From the item's dash to its last value. The item's own end mark would include the comments above the next one."""
+    """The lines of a list item, from its dash to its last value.
+
+    PyYAML's end mark for the item is not used, because it includes the comments above the next item.
+    """
     start = text.count("\n", 0, item.start_mark.index)
     while not lines[start].lstrip().startswith("-"):
         start -= 1

@@ -19,7 +19,8 @@ from .commands import ROLE_SCENARIOS
 from .proofs import GROUPS
 
 APP, CLI = "app/src/holdfast", "cli/holdfast_cli"
-#: Patterns -> groups. A pattern is a file or a directory, and `*` also matches slashes. Every matching row counts.
+#: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches slashes. A file affects
+#: the groups of every row that it matches.
 AREAS = {
     "*.md docs LICENSE .* app/benchmarks app/tests/unit tests/policy tests/lint": "",
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",

@@ -1,4 +1,4 @@
-"""Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with identical registers."""
+"""Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with the same values and version tags."""
 
 import contextlib
 import os
@@ -35,7 +35,7 @@ def key(number: int) -> str:
 
 
 def value(number: int) -> str:
-    """Short enough for Redis's compact encoding, so that a million fit into the lab's nodes."""
+    """The value of key `number`. It is short enough for Redis's compact encoding, so that a million keys fit into the lab's nodes."""
     return f"the value of the key with the number {number:08d}"
 
 

@@ -26,7 +26,7 @@ PROGRAMS = {"curl": "curl", "git": "git", "hexdump": "bsdextrautils", "ip": "ipr
 
 
 def check_environment() -> str:
-    """For --no-install; returns a note for the step's line."""
+    """Check that the requirements are already installed, for --no-install. Returns a note for the progress line."""
     if not (paths.VENV / "bin/pytest").exists():
         raise Problem("the requirements are not installed in .venv", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
     return "skipped"
@@ -82,13 +82,13 @@ def prepare_benchmark(report: Report) -> None:
 
 
 def _edge(report: Report) -> None:
-    """The edges' HAProxy, which is Debian 13's."""
+    """Put Debian 13's HAProxy, the version that the edges run, into .venv/bin."""
     libraries = ("libcrypt1", "liblua5.4-0", "libopentracing-c-wrapper0t64", "libopentracing1", "libpcre2-8-0")
     _with_libraries(report, "haproxy", "haproxy", "usr/sbin/haproxy", libraries)
 
 
 def _acme(report: Report) -> None:
-    """The hosts' name server and ACME client, and an ACME server for tests."""
+    """Put the hosts' name server (gdnsd) and ACME client (dehydrated), and a test ACME server (pebble), into .venv/bin."""
     libraries = ("libev4t64", "liblzma5", "libmaxminddb0", "libsodium23", "libunwind8", "liburcu8t64")
     _with_libraries(report, "gdnsd", "gdnsd", "usr/sbin/gdnsd", libraries)
     _with_libraries(report, "gdnsdctl", "gdnsd", "usr/bin/gdnsdctl", libraries)
@@ -107,7 +107,7 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
     files = machine.unpacked(report, package, "trixie", common + libraries)
     [loader] = (files / "usr").glob("lib*/ld-linux-*.so.*")
     [found] = (files / "usr/lib").glob("*/libc.so.6")
-    # Redis decides by its own name whether it is the server or a checker.
+    # Pass --argv0, because Redis decides from its program name whether to run as the server or as a file checker.
     program.write_text(f'#!/bin/sh\nexec {loader} --library-path {found.parent} --argv0 {program} {files}/{path} "$@"\n')
     program.chmod(0o755)
 
@@ -115,7 +115,7 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
 def _name_server(report: Report) -> None:
     """Unpack BIND's named for the dynamic update tests. Installing the package would also start it on port 53."""
     program = paths.VENV / "bin" / "named"
-    with contextlib.suppress(OSError):  # not unpacked yet; a nonzero exit code means that its libraries were upgraded
+    with contextlib.suppress(OSError):  # unpack again if named is missing (OSError), or fails because its libraries were upgraded
         if subprocess.run([program, "-v"], capture_output=True).returncode == 0:
             return
     machine.install(report, ["bind9-libs"])

@@ -19,7 +19,7 @@ class Group(NamedTuple):
 
 
 def on_new_lab(about: str, *commands: list[str]) -> Group:
-    """Replaces the checkout's lab, and leaves the new one up for debugging."""
+    """A group that first replaces this checkout's lab with a new one, and leaves that running for debugging."""
     return Group(about, [[*LAB, "reset"], *commands])
 
 
@@ -100,7 +100,7 @@ GROUPS = {
     "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-s", "-x"]),
     "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-s", "-x"]),
 }
-#: Released names of groups that were merged.
+#: Group names from earlier releases, mapped to the group that they were merged into.
 ALIASES = {"more_zones": "change_zones", "fewer_zones": "change_zones"}
 
 

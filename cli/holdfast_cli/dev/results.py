@@ -32,7 +32,7 @@ def record(result: Result) -> None:
 def latest() -> dict[str, Result]:
     found = {}
     for line in FILE.read_text(errors="replace").splitlines() if FILE.exists() else []:
-        with contextlib.suppress(ValueError, TypeError):  # cut short by a crash; the group runs again
+        with contextlib.suppress(ValueError, TypeError):  # skip a line truncated by a crash; that group runs again
             result = Result(**json.loads(line))
             found[result.stage] = result
     return found

@@ -47,11 +47,11 @@ PLAYBOOK_OPTIONS = {
     "witness_wanted": {"type": "bool", "description": "Whether to deploy the witness and agents for automatic failover."},
     "drills_allowed": {"type": "bool", "description": "Whether drills may inject real faults."},
 }
-#: What the computed default of a main setting amounts to.
+#: The text to show in place of a main setting's computed default.
 DEFAULT_TEXTS = {"backup_repository": "the operations host"}
-#: A variable that some play sets is listed as derived. These are settings all the same.
+#: Variables to list as settings even though a play sets them, which would normally classify them as derived.
 TUNABLE = {"backup_server_directory", "drill_reads_per_second", "drill_seconds", "drill_writes_per_second", "verify_strict"}
-#: These are set for one run by a role or on the command line, not by a play.
+#: Variables to list as derived even though no play sets them: a role or the command line sets them for one run.
 PER_RUN = {"docker_engine_reached", "drill_zone", "evidence_fault", "evidence_measured", "images_refresh", "upkeep_succeeded"}
 Options = dict[str, dict[str, Any]]
 
@@ -90,7 +90,7 @@ def rows(options: Options, parent: str = "") -> Iterator[tuple[str, str, str, st
 
 
 def table(heading: str, options: Options, default_column: bool = True) -> str:
-    """Without a column of its own, a default follows the type."""
+    """Render the options as a Markdown table. Without `default_column`, each default is shown in parentheses after the type."""
     lines: list[tuple[str, ...]]
     if default_column:
         lines = [("variable", "type", "default", "meaning"), *rows(options)]
@@ -102,7 +102,10 @@ def table(heading: str, options: Options, default_column: bool = True) -> str:
 
 
 def role_options(role: Path, overrides: dict[str, Any], production: dict[str, Any]) -> Options:
-    """Return the role's variables with the playbooks' defaults, omitting the mere arguments of entry points other than main."""
+    """Return the role's variables with the playbooks' defaults.
+
+    Omits variables that are only arguments of an entry point other than main.
+    """
     entry_points = yaml.safe_load((role / "meta/argument_specs.yml").read_text())["argument_specs"]
     defaults = role / "defaults/main.yml"
     names = set(yaml.safe_load(defaults.read_text()) or ()) if defaults.exists() else set()

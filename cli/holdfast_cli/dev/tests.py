@@ -57,7 +57,8 @@ IN_PAIRS = ("lint", "unit", "proofs tooling")
 BACKGROUND = ("lint", "simulation")
 #: Stages that leave about a fifth of the CPU idle, waiting for the service's timers or for sequential image builds.
 WAITING = ("integration", "molecule")
-#: Lower the autogroup's priority too: Linux may divide CPU time between sessions before it considers scheduling classes.
+#: The command prefix for idle priority. It also lowers the autogroup's priority, because Linux may divide CPU time between sessions before
+#: it considers scheduling classes.
 IDLE_PRIORITY = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
 
 
@@ -113,7 +114,10 @@ def _main(arguments: list[str]) -> int:
 
 
 def _fingerprint(stage: str) -> str:
-    """Empty if the result cannot be reused: for a stage of the gate, or outside Git."""
+    """The hash by which --resume detects changes that affect a proof group.
+
+    Empty if the result cannot be reused: the stage is not a proof, or this is not a Git checkout.
+    """
     with contextlib.suppress(Problem):
         return affected.fingerprint(stage.removeprefix("proofs ")) if stage.startswith("proofs ") else ""
     return ""

@@ -28,8 +28,9 @@ SETTING = paths.STATE / "delay.json"
 LINKS = Path("/run/holdfast-lab")
 DEVICES = Path("/sys/class/net")
 PACKAGES = {"vde_switch": "vde-switch", "wirefilter": "vde-wirefilter", "ip": "iproute2", "iptables": "iptables"}
-#: Table and rule. Docker would drop or masquerade traffic on a bridge that is not its own. NAT is decided where a connection is first
-#: tracked, which must be on the lab's bridge, or a delayed host could not reach the package mirrors.
+#: The iptables rules for the delay bridges, by table. Without them, Docker would drop or masquerade traffic on a bridge that is not its
+#: own. NAT is decided where a connection is first tracked. That must be on the lab's bridge, or a delayed host could not reach the package
+#: mirrors.
 RULES = {"filter": "FORWARD -i hf-far-+ -o hf-far-+ -j ACCEPT", "raw": "PREROUTING -i hf-far-+ -j CT --notrack"}
 
 
@@ -66,7 +67,7 @@ def apply(report: Report, lab: hosts.Lab) -> None:
 
 
 def set_links(report: Report, one_way_ms: dict[hosts.Host, float]) -> None:
-    """Delay the links of those of the hosts that are running."""
+    """Set each host's link delay to its value in `one_way_ms`. Skips stopped hosts."""
     bridge = "br-" + hosts.docker("network", "inspect", "-f", "{{.Id}}", hosts.NETWORK).stdout[:12]
     for host in filter(lambda host: hosts.running(host.name), one_way_ms):
         link, milliseconds = _link(host), one_way_ms[host]
@@ -122,7 +123,7 @@ class Link:
         (self.directory / "milliseconds").write_text(str(milliseconds))
 
     def one_way_ms(self) -> float:
-        """0 unless the link is complete and its processes are running."""
+        """The link's current one-way delay, or 0 unless the link is fully set up and its daemons are running."""
         file = self.directory / "milliseconds"
         return float(file.read_text()) if file.exists() and len(self._processes()) == 2 else 0
 

@@ -124,7 +124,7 @@ def regions() -> tuple[hosts.Lab, str, str]:
 
 def _check_health(lab: hosts.Lab, home: str, standby: str) -> None:
     if stopped := [host for host in lab.hosts if not hosts.running(host.name)]:
-        # A whole standby that is off may be an old primary: it must not be deployed to before it replicates again.
+        # If the whole standby region is off, it may be the former active region, which must not be deployed to until it replicates again.
         whole = all(host in stopped for host in lab.hosts if host.serves and host.region == standby)
         fix = f"{LAB} create, then {LAB} drill" if whole else f"{LAB} repairs the lab"
         raise Problem(f"these hosts are stopped: {', '.join(host.name for host in stopped)}", fix)
@@ -172,7 +172,7 @@ def _run(report: Report, name: str, arguments: dict[str, object], show: Callable
 def expect(lab: hosts.Lab, region: str, run: Run) -> None:
     """Stop unless the drill made `region` the active one."""
     if (active := serving(lab)) != region:
-        # Without drill=true: a drill needs a region that serves its client.
+        # The suggested command omits drill=true, because a drill's client needs a region that is serving.
         fix = f"{DEPLOY} run {run.record['runbook']} -e to={region} -e reason=lab-repair"
         if run.record["runbook"] == "dr_failover":
             fix += f" -e accept_unfenced={next(host.region for host in lab.hosts if host.serves and host.region != region)}"
@@ -207,7 +207,10 @@ def node_status(lab: hosts.Lab, region: str) -> dict[str, dict[str, Any]]:
 
 
 def in_sync(lab: hosts.Lab, region: str, role: str, keys: int = 0) -> bool:
-    """Whether every node of the region has that role, is a member or an up-to-date replica of one, and holds at least `keys` keys."""
+    """Whether every node of the region has `role`, is in the state `member`, and holds at least `keys` keys.
+
+    Replicas must also be connected, and lag by less than LAG_SECONDS.
+    """
     nodes = node_status(lab, region)
     return len(nodes) == 3 and all(
         (node.get("role"), node.get("state"), node.get("link")) == (role, "member", "-" if role == "primary" else "up")

@@ -69,7 +69,7 @@ def read_inventory() -> Lab:
 
 
 def existing() -> Lab:
-    """This checkout's lab; a Problem if there is none."""
+    """Return this checkout's lab. Raises Problem if there is none."""
     if not machine.docker_is_running() or not owner():
         raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
     check_owner()
@@ -120,7 +120,7 @@ def check_owner() -> None:
 def make(report: Report, lab: Lab, image: str) -> str:
     """Start every host, install our SSH key, record the host keys and wait for SSH. Returns a note for the progress line."""
     if (other := owner()) and not _may_exist(Path(other)):
-        remove(report, any_owner=True)  # its checkout was deleted along with its keys, so it is unusable
+        remove(report, any_owner=True)  # the existing lab is unusable: its checkout was deleted, along with its keys
     check_owner()
     _make_key(report)
     make_network(report, lab)
@@ -247,7 +247,7 @@ def ssh_command(lab: Lab, host: Host) -> list[str]:
 
 
 def remove(report: Report, any_owner: bool) -> str:
-    """Remove every host, volume and network with the lab's label; returns a note."""
+    """Remove every host, volume and network with the lab's label. Returns a note for the progress line."""
     if not any_owner:
         check_owner()
     names = docker("ps", "-aq", "--filter", f"label={LABEL}").stdout.split()

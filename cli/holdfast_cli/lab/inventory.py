@@ -42,7 +42,7 @@ def address_prefix() -> str:
 
 
 def forget_addresses() -> None:
-    """Lets the next `write` use another prefix."""
+    """Delete the saved address prefix and hosts.yml, so that the next `write` can use another prefix."""
     for file in (PREFIX_FILE, HOSTS_FILE):
         file.unlink(missing_ok=True)
 
@@ -56,7 +56,7 @@ def hosts_text() -> str:
 
 
 def write() -> None:
-    """Create what is missing, and update containers.yml. An existing hosts.yml is the user's to edit."""
+    """Create the missing inventory files, and update containers.yml. An existing hosts.yml is kept: the user may have edited it."""
     for directory in (paths.SECRETS, paths.DEPLOYMENT, VARIABLES):
         directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     PREFIX_FILE.write_text(address_prefix())

@@ -20,7 +20,7 @@ from ..paths import LAB
 from ..progress import Problem, Report
 
 BASE_IMAGE = "debian:trixie-slim"
-#: The same mmdebstrap options as in role images.
+#: The same mmdebstrap options as in roles/images.
 SLIM = (f"--dpkgopt={paths.ROOT}/roles/images/files/slim.cfg", '--aptopt=Acquire::Languages "none"')
 MIN_FREE_BYTES = 10 * 1024**3
 ENGINE_PID = paths.STATE / "dockerd.pid"
@@ -95,8 +95,8 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
         for archive in Path(scratch).glob("*.deb"):
             report.command(["dpkg-deb", "--extract", str(archive), f"{scratch}/files"], cause=cause)
         directory.parent.mkdir(exist_ok=True)
-        # The checkout may be in a private home directory. Be as strict on every machine, so that tests always have to copy out programs
-        # that they run as another user.
+        # Make the directory private on every machine, as it is when the checkout is in a private home directory. A test that runs one of
+        # these programs as another user then always has to copy it out first.
         directory.parent.chmod(0o700)
         shutil.copytree(f"{scratch}/files", directory, symlinks=True)
     return directory
@@ -152,7 +152,8 @@ def python_environment(report: Report) -> str:
     if stamp.exists() and stamp.read_text() == digest:
         return "there"
     stamp.unlink(missing_ok=True)
-    pip = [f"{paths.VENV}/bin/pip", "install", "--disable-pip-version-check", "--no-compile"]  # most of it is never run
+    # Skip compiling, because most of the installed code is never run.
+    pip = [f"{paths.VENV}/bin/pip", "install", "--disable-pip-version-check", "--no-compile"]
     report.command(
         [*pip, "--require-hashes", "-r", f"{paths.ROOT}/requirements.txt"],
         cause="the Python requirements could not be installed",
@@ -196,7 +197,7 @@ def engine(report: Report) -> str:
 
 
 def stop_own_engine(report: Report) -> str:
-    """Stop the engine if the lab started it and nothing else runs on it; returns a note."""
+    """Stop Docker if the lab started it and no container is running. Returns a note for the progress line."""
     if not ENGINE_PID.exists():
         return "not ours"
     pid = int(ENGINE_PID.read_text())
@@ -251,7 +252,10 @@ def base_image(report: Report) -> str:
 
 
 def share_base_image(report: Report, host: str) -> None:
-    """Copy a locally built base image to a new host, which could not pull it either. It goes where role images would build it."""
+    """Copy a locally built base image to a new host, which could not pull it either.
+
+    The archive is stored at the path where roles/images would otherwise build it.
+    """
     pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE])
     if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
         return

@@ -301,7 +301,8 @@ def down(args: argparse.Namespace) -> int:
     report = Report("down", 3)
     try:
         with report.step("Remove hosts, volumes and network") as step:
-            if paths.SSH_KEY.exists() and shutil.which("dockerd"):  # a stopped engine still has the hosts
+            # Start Docker if needed: the hosts' containers exist even while it is stopped.
+            if paths.SSH_KEY.exists() and shutil.which("dockerd"):
                 machine.engine(report)
             step.note = hosts.remove(report, args.any) if machine.docker_is_running() else "no engine"
             delays.remove()

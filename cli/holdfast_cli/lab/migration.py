@@ -1,4 +1,4 @@
-"""Gives a lab from before 0.3.0, which has one file per secret, a generated inventory and a vault. Its hosts need no change."""
+"""Migrates a lab from before 0.3.0, which has one file per secret, to a generated inventory and a vault. Its hosts need no change."""
 
 import json
 import os
@@ -16,7 +16,7 @@ backup_wanted: "{{ (production_state_dir ~ '/backups') is exists }}"
 app_log_level: INFO
 app_token_rate_limits: ""
 """
-#: As host variables, which take precedence over containers.yml.
+#: Checklist waivers for a migrated lab. They are written as host variables, to take precedence over containers.yml.
 WAIVERS = """\
 verify_accepted:
   The kernel records changes of rights and settings: containers share one kernel
@@ -27,7 +27,10 @@ verify_accepted:
 
 
 def migrate() -> None:
-    """Does nothing for a newer lab. The vault is written last, so an interrupted migration resumes. The old secret files stay."""
+    """Migrate the lab if it is from before 0.3.0.
+
+    The vault is written last, so an interrupted migration resumes. The old secret files stay.
+    """
     if not os.access(TOKEN_LIST, os.R_OK) or inventory.VAULT.exists():
         return
     paths.DEPLOYMENT.mkdir(mode=0o700, exist_ok=True)

@@ -35,7 +35,10 @@ def states(lab: hosts.Lab) -> dict[str, str]:
 
 
 def heal(report: Report, lab: hosts.Lab) -> str:
-    """Run `holdfast repair --all`: a node that came back empty is filled from the others and votes again. Returns a note."""
+    """Run `holdfast repair --all`: a node that came back empty is filled from the others and votes again.
+
+    Returns a note for the progress line.
+    """
     active = edges.active_region(lab)
     first = next(host for host in lab.hosts if host.serves and host.region == active)
     output = report.command(

@@ -10,7 +10,7 @@ from ..progress import Problem, Report
 from . import inventory
 
 ROLES = ("read", "write", "admin")
-#: A copy from the vault, for logging in to the dashboards.
+#: A copy of the vault's monitoring password, for logging in to the dashboards.
 MONITORING_PASSWORD = paths.SECRETS / "monitoring_password"
 
 
@@ -30,7 +30,7 @@ def make(report: Report) -> str:
 
 
 def _copy_extra_ca() -> None:
-    """The private CAs that an administrator added to this machine, for the hosts and image builds."""
+    """Copy this machine's private CA certificates to extra_ca.pem, for the hosts and image builds."""
     pems = [path.read_text().strip() for path in sorted(Path("/usr/local/share/ca-certificates").rglob("*.crt"))]
     path = paths.STATE / "extra_ca.pem"
     path.unlink(missing_ok=True)

@@ -19,9 +19,9 @@ SOURCES = (
     *("ansible.cfg", "requirements.txt", "app/*", "app/src/**/*", "inventories/lab/**/*", "playbooks/**/*", "plugins/**/*", "roles/**/*"),
     *("cli/holdfast_cli/*", "cli/holdfast_cli/deploy/*", "cli/holdfast_cli/vault/*", "cli/holdfast_cli/lab/inventory.py"),
 )
-#: An older snapshot would start with alerts about overdue daily jobs.
+#: Snapshots expire, because a lab restored from an older one would start with alerts about overdue daily jobs.
 MAX_AGE_SECONDS = 20 * 3600
-#: State that describes this machine, not the deployment.
+#: Entries of the state directory that snapshots omit, because they describe this machine and not the deployment.
 MACHINE_STATE = (paths.LOGS.name, paths.SNAPSHOTS.name, "lock", "dockerd.log", "dockerd.pid", "vm.overcommit_memory")
 
 
@@ -70,7 +70,7 @@ class Snapshot:
         self.stamp.write_text(self.digest)
 
     def restore(self, report: Report) -> hosts.Lab:
-        """Create the hosts, stopped. There must be no lab."""
+        """Recreate the lab's state and hosts from the snapshot, without starting the hosts. Any existing lab must be removed first."""
 
         def restore_host(host: hosts.Host) -> None:
             hosts.create_host(report, host, self.image(host.name))
@@ -84,7 +84,10 @@ class Snapshot:
         return lab
 
     def _tar(self, report: Report, host: str, *arguments: str) -> None:
-        """Runs in a container, where the volume is. Overlay layers have trusted.* attributes, which need SYS_ADMIN."""
+        """Run tar on the host's /var/lib/docker, in a container that mounts that volume.
+
+        The container needs SYS_ADMIN for the trusted.* attributes of overlay layers.
+        """
         report.command(
             ["docker", "run", "--rm", "--network=none", "--cap-add=SYS_ADMIN", "--security-opt=label=disable", f"--volumes-from={host}",
              f"--volume={self.directory}:/snapshot", "--entrypoint=tar", self.image(host),

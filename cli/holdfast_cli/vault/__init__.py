@@ -5,10 +5,10 @@ Errors are `Problem`s, and never contain a secret. Every module but `pipe` needs
 
 from ..progress import Problem
 
-#: Relative to the inventory's directory.
+#: The vault's path, relative to the inventory's directory.
 PATH = "group_vars/all/vault.yml"
 
 
 def explain(problem: Problem) -> str:
-    """One line for Ansible's output. deploy/inventory.py parses it."""
+    """Format a Problem as one line for Ansible's output. deploy/inventory.py parses this format."""
     return f"Vault: {problem.cause}. Fix: {problem.fix}"

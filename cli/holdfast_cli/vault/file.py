@@ -14,7 +14,10 @@ STRING, NULL = "tag:yaml.org,2002:str", "tag:yaml.org,2002:null"
 
 
 class Vault:
-    """A missing file is an empty vault. `data` stands in for the file's content, to read an earlier version."""
+    """A decrypted vault file.
+
+    A missing file counts as an empty vault. If `data` is given, it is read instead of the file, for example to open an earlier version.
+    """
 
     def __init__(self, path: Path, keys: Sequence[Key], data: bytes | None = None) -> None:
         self.path, self._keys = path.resolve(), keys
@@ -41,12 +44,16 @@ class Vault:
         return {str(name.value) for name, _ in root.value} if root else set()
 
     def normalized(self, secrets: Collection[str] = ()) -> str:
-        """The text with `!vault` values decrypted, ready for more lines. Of `secrets`, numbers are quoted and empty ones left out."""
+        """Return the text with `!vault` values decrypted, in a form that lines can be appended to.
+
+        For the variables named in `secrets`, numeric values are quoted, and variables without a value are dropped.
+        """
         text = self.text.replace("\r\n", "\n")
         if root := self._parse(text):
             for start, end, new in sorted(set(self._replacements(root, secrets)), reverse=True):
                 text = text[:start] + new + ("\n" if text[start:end].endswith("\n") else "") + text[end:]
-            if root.flow_style or root.start_mark.column or text.rstrip().endswith("\n..."):  # nothing could be appended
+            # Reformat the YAML if appending lines would make it invalid.
+            if root.flow_style or root.start_mark.column or text.rstrip().endswith("\n..."):
                 values = {name: value for name, value in yaml.safe_load(text).items() if name not in secrets or value is not None}
                 text = yaml.safe_dump(values, sort_keys=False)
         return text if text.endswith("\n") or not text else text + "\n"
@@ -75,7 +82,7 @@ class Vault:
     def _parse(self, text: str) -> yaml.MappingNode | None:
         try:
             root = yaml.compose(text, yaml.SafeLoader)
-        except yaml.YAMLError as error:  # its own message would quote the line
+        except yaml.YAMLError as error:  # PyYAML's message would quote the line, which may contain a secret
             mark = getattr(error, "problem_mark", None)
             where = f" on line {mark.line + 1}" if mark else ""
             raise Problem(f"{self.path} has invalid YAML{where}", "correct it, with ansible-vault edit if it is encrypted") from None

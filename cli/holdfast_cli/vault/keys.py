@@ -28,7 +28,10 @@ class Key:
 
 
 def decrypt(data: bytes, keys: Sequence[Key], name: str) -> tuple[bytes, Key]:
-    """The plaintext, and the key to write it back with: the password that worked and the header's ID. `name` is for errors."""
+    """Decrypt `data`, and return the plaintext and the key to encrypt it with again.
+
+    That key has the password that worked and the vault ID from the header. `name` identifies the data in error messages.
+    """
     try:
         vault_id = parse_vaulttext_envelope(data, "default")[3]
         plaintext, _, secret = VaultLib([(vault_id, VaultSecret(key.password)) for key in keys]).decrypt_and_get_vault_id(data)
@@ -70,7 +73,7 @@ def from_file(path: str) -> Key:
 
 def from_options(vault_ids: Sequence[str], files: Sequence[str], ask: bool) -> list[Key]:
     """The passwords that ansible-playbook would have with these options and this environment. May prompt."""
-    from ansible.cli import CLI  # importing it checks the locale and the standard streams
+    from ansible.cli import CLI  # imported late, because the import checks the locale and the standard streams
 
     loader, ask = DataLoader(), ask or constants.DEFAULT_ASK_VAULT_PASS
     try:

@@ -1,4 +1,7 @@
-"""Encryption for commands that run without libraries. It runs in Holdfast's Python environment; secrets pass only through pipes."""
+"""Vault encryption for commands that cannot import Ansible.
+
+The work is done by a subprocess in Holdfast's Python environment. Secrets pass only through pipes.
+"""
 
 import os
 import subprocess

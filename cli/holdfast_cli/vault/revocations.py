@@ -23,7 +23,10 @@ DIGITS = 12
 
 
 def from_history(vault: Path, variable: str, keys: Sequence[Key]) -> dict[str, str]:
-    """Fingerprint -> the commit that removed it from the list `variable`. Versions that `keys` cannot open are skipped."""
+    """Map each revoked token's fingerprint to the commit that removed it from the list `variable`.
+
+    Versions of the vault that `keys` cannot open are skipped.
+    """
     vault = vault.resolve()
     changes = _changes(vault) if vault.is_file() else []
     if not changes:
@@ -41,8 +44,12 @@ def from_history(vault: Path, variable: str, keys: Sequence[Key]) -> dict[str, s
 
 
 def check(entries: Iterable[Entry], revoked: Mapping[str, str], reinstated: Collection[str], inventory: str) -> None:
-    """`revoked`: fingerprint -> evidence. `reinstated`: the NAME:FINGERPRINT labels of tokens that were brought back on purpose."""
-    allowed = {label.rpartition(":")[2] for label in reinstated}  # a rotation renames tokens
+    """Raise a Problem if `entries` contains a revoked token that was not reinstated.
+
+    `revoked` maps fingerprints to what removed them, such as a commit. `reinstated` has the NAME:FINGERPRINT labels of tokens that were
+    brought back on purpose.
+    """
+    allowed = {label.rpartition(":")[2] for label in reinstated}  # compare only fingerprints, because a rotation renames tokens
     names = {str(entry.get("sha256"))[:DIGITS]: str(entry.get("name")) for entry in entries}
     if returned := {digest: name for digest, name in names.items() if digest in revoked and digest not in allowed}:
         listed = ", ".join(f"{name} (removed by {revoked[digest]})" for digest, name in returned.items())

@@ -2,7 +2,8 @@
 # TLS-intercepting proxy: without it, image builds fail with CERTIFICATE_VERIFY_FAILED.
 extra_ca_certificates: ""
 
-# NTP servers, the same for all hosts; [] for Debian's pool. AP writes are ordered by the hosts' clocks, so an hour of clock skew parks an hour of writes.
+# NTP servers, the same for all hosts; [] for Debian's pool. AP writes are ordered by the hosts' clocks, so an hour of clock skew holds back an hour of
+# replicated writes.
 baseline_ntp_servers: []
 
 # Whether the host sets its own clock. Set to false only where it shares the clock of another system, as a container does.

@@ -10,8 +10,8 @@ app_replicas: 2
 # response is stale and the flag gets ignored.
 app_max_staleness_ms: 5000
 
-# How far another zone's clock may be ahead before its AP writes are parked, in milliseconds. Set it above the skew that your NTP setup guarantees. Too low:
-# valid writes are parked. Too high: writes from a fast clock override later writes.
+# How far another zone's clock may be ahead before its AP writes are parked (held back), in milliseconds. Set it above the skew that your NTP setup guarantees.
+# Too low: valid writes are parked. Too high: writes from a fast clock override later writes.
 app_max_clock_drift_ms: 500
 
 # Maximum value size, in bytes. The app instance and every node hold each value in memory.
