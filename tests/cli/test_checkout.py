@@ -12,7 +12,7 @@ LONG_AGO = {"GIT_COMMITTER_DATE": "2020-01-01T00:00:00Z"}
 
 @pytest.fixture
 def anna(tmp_path):
-    """The inventory is a subdirectory of its repository."""
+    """Anna's inventory, which is a subdirectory of her repository."""
     (inventory := tmp_path / "anna/prod").mkdir(parents=True)
     (inventory / "hosts.yml").write_text("first\n")
     (inventory / "former.pub").write_text("a key\n")
@@ -46,14 +46,14 @@ def test_a_clone_without_the_deployed_commit_is_stale_until_it_pulls(anna, ben):
     assert checkout.staleness(ben, deployed) == "", "his own edits come on top"
 
 
-def test_commits_outside_the_inventory_and_files_that_nothing_reads_do_not_count(anna, ben):
+def test_commits_outside_the_inventory_and_unused_files_do_not_make_other_clones_stale(anna, ben):
     edit(anna, "../other-project")
     edit(anna, "known_hosts.old", committed=False)
     edit(ben, committed=False)
     assert checkout.staleness(ben, checkout.describe(anna)) == ""
 
 
-def test_uncommitted_changes_stop_others_until_they_are_pushed(anna, ben):
+def test_deploying_uncommitted_changes_makes_other_clones_stale_until_they_pull_them(anna, ben):
     edit(anna, "vault.yml", committed=False)
     deployed = checkout.describe(anna)
     edit(anna, committed=False)
@@ -65,14 +65,14 @@ def test_uncommitted_changes_stop_others_until_they_are_pushed(anna, ben):
     assert suggested_fix_works(ben, deployed) and checkout.reminder(anna) == ""
 
 
-def test_an_old_commit_with_the_deployed_files_does_not_hide_a_revert(anna, ben):
+def test_a_clone_that_lacks_a_deployed_revert_is_stale_even_if_an_older_commit_matches(anna, ben):
     edit(anna)
     git(ben, "pull", "--quiet")
     edit(anna, text="first\n")
     assert checkout.staleness(ben, checkout.describe(anna))
 
 
-def test_a_rebase_and_a_squash_pass_but_dropped_changes_do_not(anna, ben, tmp_path):
+def test_a_rebased_or_squashed_clone_is_current_but_one_that_lacks_deployed_changes_is_stale(anna, ben, tmp_path):
     edit(ben, "other.yml")
     deployed = checkout.describe(ben)
     edit(anna)
@@ -97,7 +97,7 @@ def test_a_shallow_clone_passes_with_the_same_files_and_must_be_deepened_otherwi
     assert suggested_fix_works(clone(anna.parent, tmp_path / "newer", "--depth=1") / "prod", deployed)
 
 
-def test_an_inventory_outside_git_works_until_a_repository_has_deployed(anna, tmp_path):
+def test_an_inventory_outside_git_is_stale_only_after_a_deployment_from_git(anna, tmp_path):
     copy = shutil.copytree(anna, tmp_path / "copy")
     assert checkout.staleness(copy, checkout.describe(copy)) == checkout.staleness(anna, checkout.describe(copy)) == ""
     assert checkout.staleness(copy, checkout.describe(anna))
@@ -124,7 +124,7 @@ def test_an_older_holdfast_is_stale(anna):
         ("0.2.0+20270101000000.gffffffff", "0.10.0", True),
         ("0.2.0+20270101000000.gffffffff", "0.2.0+20270101000001.gaaaaaaaa", True),
         ("0.2.0+20270101000000.gffffffff", "0.2.0+20270101000000.gffffffff.dirty", False),
-        ("0.2.0", "0.2.0+20270101000000.gffffffff", False),  # built without Git, from any commit
+        ("0.2.0", "0.2.0+20270101000000.gffffffff", False),  # a package built without Git may come from any commit
     ],
 )
 def test_packages_are_ordered_by_release_and_then_by_commit(one, other, older):

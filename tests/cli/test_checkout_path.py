@@ -21,7 +21,7 @@ sys.exit(main())
 
 @pytest.fixture
 def checkout(tmp_path):
-    """A checkout at such a path, with its own virtualenv that shares this one's packages."""
+    """A checkout at an unusual path, with its own virtualenv that shares the real checkout's packages."""
     place = tmp_path / "Jürgen's 100% Büro" / "holdfast"
     place.mkdir(parents=True)
     for name in ("ansible.cfg", "bin", "cli", "inventories", "playbooks", "plugins", "roles"):
@@ -37,7 +37,7 @@ def checkout(tmp_path):
 
 @pytest.mark.parametrize("strategy", ["mitogen_linear", pytest.param("linear", marks=pytest.mark.long)])
 def test_the_secrets_playbook_runs_from_an_unusual_path(checkout, strategy):
-    """It runs local modules with the checkout's Python, as preflight's local checks do."""
+    """secrets.yml runs local modules with the checkout's Python, as preflight's local checks do."""
     home = checkout.parent
     subprocess.run(["cp", "-rL", checkout / "inventories/production", home / "mine"], check=True)
     script = 'export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"; exec .venv/bin/ansible-playbook playbooks/secrets.yml -i ../mine'

@@ -66,7 +66,7 @@ def test_lab_ssh_leaves_options_to_the_remote_command(monkeypatch, tmp_path, cap
 
 
 def lab_code_imported_by_deploy(cli: Path) -> list[str]:
-    """Follows every import statement, including those inside functions."""
+    """Return the lab and dev modules that holdfast_cli.deploy imports, even indirectly or inside functions."""
     finder = modulefinder.ModuleFinder([str(cli)])
     for module in cli.glob("holdfast_cli/deploy/*.py"):
         finder.import_hook(f"holdfast_cli.deploy.{module.stem}")

@@ -1,4 +1,4 @@
-"""Which commands move to the control container, and what it gets. A script stands in for Docker."""
+"""Which commands run in the control container, and with which arguments, variables and mounts. A script stands in for Docker."""
 
 import os
 import shutil
@@ -25,7 +25,7 @@ esac
 
 @pytest.fixture
 def checkout(tmp_path, monkeypatch):
-    """It lacks holdfast_cli, which the launchers must not need before the container starts."""
+    """A minimal checkout without holdfast_cli: the launchers must not need that package before the container starts."""
     root = tmp_path / "checkout"
     for name in ("bin", "cli/control_container"):
         shutil.copytree(ROOT / name, root / name)
@@ -79,7 +79,7 @@ def test_arguments_settings_and_the_exit_code_pass_through(checkout, program):
     assert not {"--tty", "--env=HOLDFAST_CONTROL", "--env=PIP_CERT"} & set(words) and "hunter2" not in done.stdout
 
 
-def test_a_worktree_gets_its_history_but_not_a_linked_environment(checkout, tmp_path):
+def test_a_worktree_mounts_the_main_git_directory_but_not_the_main_virtualenv(checkout, tmp_path):
     main = tmp_path / "main"
     (main / ".git/worktrees/one").mkdir(parents=True)
     (main / ".git/worktrees/one/commondir").write_text("../..\n")
@@ -102,7 +102,7 @@ def test_the_image_has_the_packages_that_every_run_would_otherwise_install():
     assert packages <= set(control_container.DOCKERFILE.read_text().split())
 
 
-def test_hosts_share_no_cgroup_tree_on_v2(monkeypatch, tmp_path):
+def test_lab_hosts_get_a_private_cgroup_namespace_on_cgroup_v2(monkeypatch, tmp_path):
     monkeypatch.setattr(hosts, "CGROUP_V2", tmp_path)
     options = " ".join(hosts.systemd_options())
     assert "--cgroupns private" in options and "/sys/fs/cgroup" not in options

@@ -1,4 +1,4 @@
-"""The example of a scheduled drill, including the alternatives in its comments."""
+"""The example systemd unit for a scheduled drill has valid commands, including the commented-out ones."""
 
 import re
 

@@ -150,7 +150,7 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
     nodes = {"east": REPLICA | {"role": "primary", "link": "-"}, "west": REPLICA | west}
     monkeypatch.setattr(hosts, "running", lambda name: name != stopped)
     monkeypatch.setattr(lab_drill, "node_status", lambda _, region: dict.fromkeys("abc", nodes[region]))
-    monkeypatch.setattr(lab_drill, "Report", None)  # nothing may start
+    monkeypatch.setattr(lab_drill, "Report", None)  # fail if the drill starts
     with pytest.raises(Problem) as refused:
         lab_drill.main()
     assert fix in refused.value.fix
@@ -158,7 +158,7 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
 
 @pytest.mark.long
 def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, monkeypatch, tmp_path, capsys):
-    """The real runbooks, with stand-ins for their roles and for the lab."""
+    """Runs the real runbooks, with stubs for their roles and for the lab."""
     stage, environment = Stage(tmp_path / "stage"), playbook.playbook_environment()
     inventory = stage._inventory(tmp_path, ())
     inventory.write_text(inventory.read_text().replace("  vars:\n", "  vars:\n    evidence_drills_allowed: true\n"))
@@ -314,7 +314,7 @@ STALL = [EVALUATION, regions.STALLED + " for 3 s"]
         ([STALL, ["the runbook failed in the task: Wait", *STALL]], False),
     ],
 )
-def test_the_gate_repeats_a_stalled_drill_and_never_passes_an_unmeasured_one(attempts, passes):
+def test_measured_drill_retries_a_stalled_drill_and_fails_without_a_measurement(attempts, passes):
     remaining, undone = list(attempts), []
 
     def drill():

@@ -38,13 +38,13 @@ def problem_of(function, *arguments, **options):
 @pytest.mark.parametrize("mode", [0o777, 0o555], ids=["apt", "read-only checkout"])
 def test_bin_test_without_root_suggests_sudo(mode):
     require("apt-get")
-    with tempfile.TemporaryDirectory() as name:  # only its owner can enter pytest's directory
+    with tempfile.TemporaryDirectory() as name:  # not tmp_path, which only its owner can enter
         place = Path(name)
         for directory in ("bin", "cli"):
             shutil.copytree(paths.ROOT / directory, place / directory)
         for file in ("pyproject.toml", ".gitignore"):
             shutil.copy(paths.ROOT / file, place)
-        (place / "bin/apt-get").symlink_to("/usr/bin/apt-get")  # and no other program, as on a new machine
+        (place / "bin/apt-get").symlink_to("/usr/bin/apt-get")  # the only program on PATH, to simulate a new machine
         place.chmod(mode)
         user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
         python = shutil.which("python3", path=os.defpath) or sys.executable
@@ -80,7 +80,7 @@ def test_a_permission_error_on_the_docker_socket_is_not_reported_as_a_missing_la
     assert "docker.sock" in problem_of(machine.docker_is_running).cause
 
 
-def test_a_host_that_died_is_not_a_slow_boot(failing):
+def test_a_stopped_container_is_reported_with_dockers_error_not_as_a_slow_boot(failing):
     failing("docker", "Error response from daemon: container 3f2a is not running")
     assert "3f2a" in problem_of(hosts._wait_until_usable, None, hosts.Host("one", "127.0.0.1", "a", "east", True)).cause
 

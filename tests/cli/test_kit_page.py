@@ -30,7 +30,7 @@ CHANGES = {
 
 
 def released(kit: dict[str, str]) -> str:
-    """As 0.2.0 printed it."""
+    """Render the kit in the format of release 0.2.0."""
     return f"# {'a long comment ' * 7}\n\n[kit]\n" + "".join(
         f"{name} = {value}".replace("\n", "\n  ") + "\n" for name, value in kit.items()
     )
@@ -46,7 +46,7 @@ def test_the_kit_fits_80_columns(page):
 
 
 @pytest.mark.parametrize("change", CHANGES)
-def test_the_layout_does_not_matter(page, change):
+def test_a_reformatted_kit_parses_the_same(page, change):
     for text in map(CHANGES[change], (page, released(KIT))):
         assert parse(text, "kit.ini") == KIT and typos(text) == []
 
@@ -66,7 +66,7 @@ def test_a_mistyped_or_missing_line_is_found(page):
         assert typos("\n".join(lines[:at] + lines[at + 1 :]))
 
 
-def test_a_mistyped_name_is_found():
+def test_a_mistyped_field_name_is_reported_with_its_line():
     with pytest.raises(Problem) as refusal:
         parse(released(KIT).replace("vault_password", "vault_pasword"), "kit.ini")
     assert "vault_password" in refusal.value.cause and "line 5" in refusal.value.fix

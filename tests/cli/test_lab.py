@@ -80,7 +80,7 @@ def test_sigterm_also_ends_the_child_process(tmp_path):
         os.kill(started, 0)
 
 
-def test_engine_that_does_not_start_names_its_log(state, monkeypatch):
+def test_a_docker_startup_failure_points_to_dockerd_log(state, monkeypatch):
     monkeypatch.setattr(machine, "docker_is_running", lambda: False)
     monkeypatch.setattr(machine.shutil, "which", lambda _: "/usr/sbin/dockerd")
     monkeypatch.setattr(machine.Path, "is_dir", lambda _: False)

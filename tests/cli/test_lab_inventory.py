@@ -1,4 +1,7 @@
-"""The lab's inventory is a user's: written by init, with an encrypted vault. Each test uses a copy of the checkout, and no container."""
+"""The lab's inventory is like a user's: init writes it, and its vault is encrypted.
+
+Each test uses a copy of the checkout, and starts no container.
+"""
 
 import json
 import os
@@ -69,7 +72,7 @@ def test_secrets_are_private_and_a_second_run_keeps_them_and_the_addresses(lab):
     assert all(file.stat().st_mode & 0o077 == 0 for file in files)
 
 
-def test_the_password_opens_no_other_inventory(lab):
+def test_the_labs_vault_password_is_not_used_for_other_inventories(lab):
     shutil.copytree(lab.deployment, lab.root / "copy")
     done = lab.run(".venv/bin/ansible-inventory", "--list", "-i", "copy")
     assert done.returncode != 0 and "ANSIBLE_VAULT_PASSWORD_FILE" in done.stderr
@@ -91,7 +94,7 @@ def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
 
 
 @pytest.mark.parametrize("rotating", [False, pytest.param(True, marks=pytest.mark.long)])
-def test_plain_ansible_opens_a_released_lab_with_its_secrets_and_settings(tmp_path, rotating):
+def test_plain_ansible_reads_the_secrets_and_settings_of_a_lab_from_an_earlier_release(tmp_path, rotating):
     released = subprocess.check_output(["git", "archive", "76714929", "cli", "pyproject.toml"], cwd=ROOT)
     subprocess.run(["tar", "-xC", tmp_path], input=released, check=True)
     subprocess.run([sys.executable, "-c", "from holdfast_cli.lab import secrets_files as s; s.make()"], cwd=tmp_path / "cli", check=True)

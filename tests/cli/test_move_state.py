@@ -1,4 +1,4 @@
-"""`holdfast-deploy move-state`, on inventories and state directories that the released commits write with their own playbooks."""
+"""`holdfast-deploy move-state`, on inventories and state directories created by earlier releases."""
 
 import json
 import os
@@ -37,7 +37,7 @@ def run(home: Path, *command, cwd=None, **variables):
 
 
 def released(place: Path, release: str, example: bool) -> Path:
-    """The inventory, with a CA rotation in progress."""
+    """Create an inventory with the code of `release`, and leave a CA rotation in progress."""
     (old := place / "release").mkdir()
     subprocess.run(f"git -C '{ROOT}' archive {release} | tar -x", shell=True, cwd=old, check=True)
     (old / ".venv").symlink_to(ROOT / ".venv")
@@ -54,7 +54,7 @@ def released(place: Path, release: str, example: bool) -> Path:
 
 
 def in_use(inventory: Path, home: Path) -> dict[str, bytes]:
-    """The CA and the token, as that operator's playbooks find them."""
+    """Return the CA files and the token that playbooks use for the operator whose home directory is `home`."""
     found = evaluate("state_found", ["state"], ["-i", str(inventory)], environment(home) | {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"})
     files = [*(Path(found[name]) for name in ("ca_file", "ca_key_file")), *Path(found["ca_key_file"]).parent.glob("rotation/new.*")]
     return {file.name: file.read_bytes() for file in files} | {"token": Path(found["token_file"]).read_bytes()}
@@ -82,7 +82,7 @@ def test_after_the_move_a_clone_has_the_ca_and_the_token(tmp_path, release, exam
     assert move(anna).returncode == 1 and contents(inventory) == written
     (state / "pki/ca.key").write_bytes(before["ca.key"])
 
-    # Without its token the move stops half way, and the next run completes it.
+    # A missing token file stops the move halfway, and the next run completes it.
     (state / "tokens/runbooks").rename(tmp_path / "token")
     assert move(anna).returncode == 1
     (tmp_path / "token").rename(state / "tokens/runbooks")

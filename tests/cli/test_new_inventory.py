@@ -159,7 +159,7 @@ def test_init_prompts_for_public_addresses_and_the_route_between_regions(tmp_pat
 
 
 def test_zone_names_stay_strings(tmp_path):
-    """Unquoted, YAML would read these as numbers or booleans."""
+    """Without quotes, YAML would read these zone names as numbers or booleans."""
     hosts = ["a1.example.net,192.0.2.11,east,1", "b1.example.net,192.0.2.12,east,no", "c1.example.net,192.0.2.13,east,1e3"]
     assert init.main(arguments(tmp_path / "mine", hosts), "init") == 0
     inventory = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())

@@ -110,7 +110,7 @@ def test_the_client_has_the_same_version(checkout, deploy, tmp_path, source):
 
 
 def test_the_package_version_includes_the_commit(checkout, deploy):
-    """Otherwise `pip install --upgrade` would keep the old version."""
+    """Without the commit in the version, `pip install --upgrade` would keep the old package."""
     commit = subprocess.check_output(["git", "rev-parse", "--short=8", "HEAD"], cwd=checkout, text=True).strip()
     assert list(deploy.place.glob(f"holdfast_deploy-{__version__}+*.g{commit}.dist-info"))
 
@@ -195,7 +195,7 @@ def test_a_runbook_without_arguments_prints_its_header(deploy):
 
 
 def test_image_source_hashes_are_the_same_in_checkout_and_package(checkout, deploy, tmp_path):
-    """Otherwise switching between the two would rebuild and redeploy the images."""
+    """If the hashes differed, switching between a checkout and the package would rebuild and redeploy the images."""
     listed = yaml.safe_load((ROOT / "playbooks/images.yml").read_text())
     images = next(play["vars"]["images_list"] for play in listed if "images_list" in play.get("vars", {}))
     contexts = [

@@ -1,4 +1,4 @@
-"""Unsupported Pythons are refused with one message, and `.venv` follows its interpreter and its requirements."""
+"""Unsupported Pythons are refused with one message, and `.venv` is reinstalled when its interpreter or requirements change."""
 
 import subprocess
 import sys
@@ -41,7 +41,7 @@ def test_an_unusable_holdfast_python_leaves_the_virtualenv_alone(report, tmp_pat
 
 
 @pytest.mark.long
-def test_the_environment_follows_its_requirements_and_survives_a_lost_interpreter(report, tmp_path, monkeypatch):
+def test_the_virtualenv_is_reinstalled_if_requirements_change_or_its_interpreter_is_removed(report, tmp_path, monkeypatch):
     monkeypatch.setenv("HOLDFAST_PYTHON", sys.executable)
     assert [machine.python_environment(report) for _ in range(2)] == ["installed", "there"]
     (tmp_path / "requirements.txt").write_text("# changed\n")

@@ -40,6 +40,6 @@ def test_placeholders_in_the_users_own_file_are_refused(app):
 
 
 @pytest.mark.parametrize("step", ["version", "ps", "build", "up"])
-def test_a_failed_step_ends_with_a_fix(app, step):
+def test_a_failed_step_prints_a_suggested_fix(app, step):
     done = quickstart(app, step)
     assert done.returncode == 1 and "\nFix: " in done.stderr and not done.stdout

@@ -1,4 +1,4 @@
-"""When a snapshot of the lab may be used. The proofs restore real ones."""
+"""When a snapshot of the lab may be reused. Restoring real snapshots is covered by `bin/test proofs`."""
 
 import os
 import subprocess
@@ -20,7 +20,7 @@ from holdfast_cli.lab import hosts, snapshot
         ("molecule/tests/proofs/test_edge.py", False),
     ],
 )
-def test_only_deployed_sources_outdate_a_snapshot(tmp_path, monkeypatch, file, outdates):
+def test_only_changes_to_deployed_sources_invalidate_a_snapshot(tmp_path, monkeypatch, file, outdates):
     monkeypatch.setattr(paths, "ROOT", tmp_path)
     (tmp_path / file).parent.mkdir(parents=True)
     (tmp_path / file).write_text("old")

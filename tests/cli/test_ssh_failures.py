@@ -62,7 +62,7 @@ def test_the_fix_for_a_passphrase_protected_key_works(connection, tmp_path):
 
 @pytest.mark.parametrize("named", ["", "key.pub", "none"])
 def test_a_key_in_the_agent_is_enough(connection, tmp_path, named):
-    """Whatever key file the inventory names."""
+    """The agent's key works regardless of which key file the inventory names."""
     hidden = (tmp_path / "key").rename(tmp_path / "hidden")
     (tmp_path / "config").write_text("IdentityFile none\n")
     connection = replace(connection, key=named and str(tmp_path / named))

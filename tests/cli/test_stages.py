@@ -83,7 +83,7 @@ def test_proof_groups_are_chosen_by_name():
     assert tests.main(["proofs", "bakup"], "") == 2
 
 
-def test_every_test_that_the_gate_leaves_out_is_in_a_proof_group():
+def test_every_test_that_the_default_run_omits_is_in_a_proof_group():
     named = {word for group in proofs.GROUPS.values() for command in group.commands for word in command if "tests/" in word}
     named = {word for word in named if not word.startswith("-")}
     assert [word for word in named if not (paths.ROOT / word).exists()] == []
@@ -123,7 +123,7 @@ def test_resume_repeats_only_groups_that_failed_or_whose_files_changed(tmp_path,
         ("year --changed --list", "", "README.md", ["year"]),
     ],
 )
-def test_changed_selects_groups_in_addition_to_the_named_ones(monkeypatch, arguments, base, changed, groups):
+def test_the_changed_option_adds_proof_groups_to_the_named_ones(monkeypatch, arguments, base, changed, groups):
     monkeypatch.setattr(affected, "changed_files", {base: [changed]}.get)
     assert tests.stages(["proofs", *arguments.split()]) == [f"proofs {name}" for name in groups]
 

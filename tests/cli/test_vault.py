@@ -1,4 +1,4 @@
-"""The vault's code, with real encryption and real Git repositories."""
+"""Reading and writing the vault, and finding revoked tokens in its history. Uses real encryption and real Git repositories."""
 
 import contextlib
 import hashlib
@@ -65,7 +65,7 @@ def revoked(inventory, key=PROD):
 
 @pytest.fixture
 def team(tmp_path):
-    """Anna has revoked `old`, and Ben has added `shop`. The inventory is a subdirectory of the repository."""
+    """Anna's and Ben's inventories, each a subdirectory of a clone. Anna has revoked the token `old`, and Ben has added `shop`."""
     store(anna := tmp_path / "anna/prod", "kept", "old")
     ben = clone(anna.parent, tmp_path / "Ben's clone") / "prod"
     store(anna, "kept")
@@ -101,7 +101,7 @@ def test_a_rebase_that_drops_the_commit_does_not_hide_a_revocation(team):
     assert revoked(anna) == ["old"]
 
 
-def test_a_merge_revokes_only_what_both_sides_had(team):
+def test_a_token_dropped_in_a_merge_counts_as_revoked_only_if_both_parents_had_it(team):
     anna, ben = team
     pull(ben, anna, "--no-rebase")
     git(ben, "checkout", "--theirs", PATH)
@@ -109,7 +109,7 @@ def test_a_merge_revokes_only_what_both_sides_had(team):
     assert revoked(ben) == ["kept", "old"]
 
 
-def test_other_branches_and_versions_under_a_former_password_do_not_count(team):
+def test_revocation_history_ignores_other_branches_and_vaults_with_a_former_password(team):
     anna, ben = team
     git(ben, "switch", "-c", "proposal")
     store(ben, "kept")
@@ -118,7 +118,7 @@ def test_other_branches_and_versions_under_a_former_password_do_not_count(team):
 
 
 @pytest.mark.parametrize("how", ["--rebase", "--no-rebase"])
-def test_the_advice_for_a_conflict_takes_the_pulled_vault(team, how):
+def test_the_suggested_fix_for_a_merge_conflict_keeps_the_pulled_vault(team, how):
     anna, ben = team
     pull(ben, anna, how)
     with pytest.raises(Problem) as refusal:

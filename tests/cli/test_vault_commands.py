@@ -62,7 +62,7 @@ def stored(home):
     return yaml.safe_load(PROD.decrypt(data))
 
 
-def test_secrets_and_a_rotation_keep_the_password_and_the_id(home):
+def test_generating_and_rotating_secrets_keep_the_vault_password_and_vault_id(home):
     done = succeeded(play(home, home / "rotate.yml", "-vvv"))
     vault = stored(home)
     assert (vault["vault_rotation"]["stage"], vault["vault_mine"]) == ("accept", "kept")
@@ -70,7 +70,7 @@ def test_secrets_and_a_rotation_keep_the_password_and_the_id(home):
 
 
 @pytest.mark.long
-def test_why_the_vault_cannot_be_written_is_shown_despite_no_log(home):
+def test_a_vault_write_error_is_shown_despite_no_log(home):
     (home / VAULT).with_name(".vault.yml.new").mkdir()
     done = play(home, "playbooks/secrets.yml", "-vvv")
     assert done.returncode == 2 and "Is a directory" in done.stdout and stored(home) == {"vault_mine": "kept"}
@@ -84,7 +84,7 @@ def test_a_prompted_password_is_asked_for_once(home):
         words, output = ["setsid", "--ctty", *command, "-i", "prod", "-J"], b""
         with subprocess.Popen(words, cwd=home, env=environment(home), stdin=theirs, stdout=theirs, stderr=theirs) as process:
             os.close(theirs)
-            with contextlib.suppress(OSError):  # the terminal closes with the command
+            with contextlib.suppress(OSError):  # reading fails once the command has exited
                 while chunk := os.read(terminal, 4096):
                     if (output := output + chunk).endswith(b"Vault password: "):
                         os.write(terminal, b"password of prod\n")
@@ -104,7 +104,7 @@ def test_the_kit_and_the_inventorys_backup_use_the_vaults_password(home):
 
 
 @pytest.mark.long
-def test_token_keeps_the_password_and_its_advice_repairs_a_revert(home):
+def test_token_commands_keep_the_vault_password_and_suggest_a_fix_for_a_reverted_revocation(home):
     succeeded(run(home, "secrets"))
     for words in ("add old --role=read", "revoke old"):
         succeeded(run(home, "token", *words.split()))
@@ -117,7 +117,7 @@ def test_token_keeps_the_password_and_its_advice_repairs_a_revert(home):
 
 
 @pytest.mark.long
-def test_a_leftover_copy_is_refused_by_name(home):
+def test_a_leftover_vault_copy_is_refused_and_named_in_the_error(home):
     succeeded(run(home, "secrets"))
     copy = shutil.copy(home / VAULT, (home / VAULT).with_name("vault_LOCAL_4242.yml"))
     for words, code in (("token list", 1), ("secrets", 2)):

@@ -124,13 +124,13 @@ def test_topology_and_capacity_problems_are_shown_in_one_table(servers):
 
 
 def behind_nat(servers):
-    """b1 is reached at 192.0.2.12, but has 10.0.0.12."""
+    """Put b1 behind NAT: it is reached at 192.0.2.12, but its interface has 10.0.0.12."""
     servers.edit("127.0.0.12", "192.0.2.12")
     nat = "table ip t { chain c { type nat hook output priority -100; ip daddr 192.0.2.12 dnat to 10.0.0.12; }; }"
     succeeded(servers.host.run("sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.0/24 dev lo; nft '{nat}'"))
 
 
-def test_a_public_address_is_refused_as_the_hosts_own(servers):
+def test_a_nat_address_is_refused_as_the_hosts_interface_address(servers):
     """Checked by `site` itself, and by preflight for operators who run Ansible directly."""
     behind_nat(servers)
     code, output = servers.site("--accept-host-keys")
@@ -141,7 +141,7 @@ def test_a_public_address_is_refused_as_the_hosts_own(servers):
 
 
 @pytest.mark.long
-def test_a_closed_port_is_refused_once_the_public_address_is_verified(servers):
+def test_preflight_verifies_the_public_address_and_then_reports_a_blocked_port(servers):
     behind_nat(servers)
     servers.edit("ansible_host: 192.0.2.12", "ansible_host: localhost, address: 10.0.0.12, public_address: 192.0.2.12")
     add_vault(servers.inventory)

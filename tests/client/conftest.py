@@ -1,4 +1,4 @@
-"""The real service on format 2, and a proxy that can lose its responses."""
+"""Fixtures: the real service with data format 2, and a proxy that can drop its responses."""
 
 import contextlib
 import hashlib
@@ -85,7 +85,10 @@ def command(service, monkeypatch, capfd, tmp_path):
 
 
 class Lossy(BaseHTTPRequestHandler):
-    """Forwards each request after `server.hook(self)`. The next `server.lose` writes are applied, but their responses never arrive."""
+    """A proxy that calls `server.hook(self)` before forwarding each request.
+
+    The next `server.lose` writes are applied, but their responses are dropped.
+    """
 
     def forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))

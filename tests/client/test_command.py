@@ -37,7 +37,7 @@ def test_get_put_and_list(service):
     assert service.command("get", "cli/1").returncode == 1
 
 
-def test_an_export_keeps_lifetimes_and_a_truncated_one_writes_nothing(service, tmp_path):
+def test_an_import_keeps_exported_ttls_and_writes_nothing_from_a_truncated_export(service, tmp_path):
     source = service.client()
     source.put("move/1", b"\xfe", ttl=600)
     source.put("move/2", "text")
@@ -75,7 +75,7 @@ def test_an_import_that_is_refused_names_everything_that_it_wrote(service):
     assert keys(service, "a/") == names[:2] and keys(service, "c/") == named[1:]
 
 
-def test_strings_come_from_redis_with_their_ttls_and_the_rest_is_reported(service, tmp_path):
+def test_a_redis_import_copies_strings_with_their_ttls_and_reports_skipped_keys(service, tmp_path):
     with running_node(tmp_path) as source:
         source.set("r[1]/plain", b"\0\xff")
         source.set("r[1]/session", "s", ex=600)
@@ -101,7 +101,7 @@ def running(service, *words, **connection):
             process.kill()
 
 
-def test_the_report_of_an_import_survives_more_signals(service, lossy, tmp_path):
+def test_an_interrupted_import_reports_its_writes_despite_repeated_signals(service, lossy, tmp_path):
     (file := tmp_path / "keys").write_bytes(lines(*({"key": f"signal/{number}", "value": ""} for number in range(9))))
 
     def interrupt(request):
@@ -145,7 +145,7 @@ def test_an_import_bounds_the_bytes_in_flight(service):
     ids=["large values", "many keys"],
 )
 def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
-    """Holding either data set would take over 35 MB. The margin is for buffers and threads."""
+    """Holding either data set in memory would take over 35 MB. The allowed growth covers buffers and threads."""
 
     def peak_mb(*words) -> float:
         started = time.monotonic()

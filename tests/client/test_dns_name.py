@@ -26,7 +26,7 @@ RESPONSES = {
 
 
 class Handler(BaseHTTPRequestHandler):
-    """Behaves as `server.state` says. A request for the key `held` waits for `server.release`."""
+    """A fake edge whose behaviour depends on `server.state`. A request for the key `held` waits for `server.release`."""
 
     protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
 
@@ -53,7 +53,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class Network:
-    """The name resolves to the edges in `records`, and fails to resolve while there are none."""
+    """Fake edges and their DNS. NAME resolves to the edges in `records`, and fails to resolve while there are none."""
 
     def __init__(self, place, cleanup):
         self.place, self.cleanup, self.authority = place, cleanup, Authority("Test root")
@@ -128,7 +128,7 @@ def test_a_write_that_was_sent_is_not_repeated_and_the_next_one_avoids_the_addre
     assert len(faulty.requests) == len(healthy.requests) == 1
 
 
-def test_a_foreign_server_in_a_list_fails_only_one_request(network):
+def test_a_non_holdfast_server_in_the_url_list_fails_only_one_request(network):
     network.add("foreign"), network.add()
     records = network.resolve()
     network.resolve = lambda _, port, *__: [records[port - 1]]

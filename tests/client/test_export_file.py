@@ -33,7 +33,7 @@ SAVED = {
 
 
 @pytest.mark.parametrize("data", SAVED.values(), ids=SAVED)
-def test_every_form_is_read_whole_or_refused(data, monkeypatch):
+def test_an_export_in_any_format_is_read_completely_or_refused_if_truncated(data, monkeypatch):
     monkeypatch.setattr(export_file, "CHUNK", 7)
     wanted = [(entry.key, entry.value, entry.expires) for entry in ENTRIES]
     assert read(data) == wanted

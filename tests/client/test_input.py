@@ -55,13 +55,13 @@ def test_ambiguous_input_changes_nothing_and_shows_no_secret(service, command, s
     assert [path.read_text() for path in tmp_path.iterdir()] == [record]
 
 
-def test_the_edges_of_two_modes_are_refused():
+def test_mixing_cp_and_ap_urls_is_refused():
     with pytest.raises(ValueError, match="5002"):
         arguments.parse(["get", "k", "--url", "127.0.0.1:5001,https://127.0.0.1:5002/"])
 
 
 @pytest.mark.parametrize("typed", ["--ttl 60 hello", "-- -", "-- --", "-- -x", "-5", "@nobody"])
-def test_put_stores_the_last_word(command, typed):
+def test_put_takes_its_last_argument_literally_as_the_value(command, typed):
     assert command(f"put word {typed}").code == 0
     assert command("get word").out == typed.split()[-1]
 
@@ -81,7 +81,7 @@ def source(tmp_path_factory):
         yield node
 
 
-def test_other_databases_are_named_and_can_be_read_with_few_permissions(command, source):
+def test_a_redis_import_mentions_other_databases_and_can_read_them_as_a_restricted_user(command, source):
     assert "db7" in command(f"import redis://127.0.0.1:{port_of(source)} --prefix db/").err
     assert command(f"import redis://reader:a%2Fb@127.0.0.1:{port_of(source)}/7?socket_timeout=9").code == 0
     assert command("list db/").out.split() == ["db/0", "db/7"]
@@ -99,7 +99,7 @@ def primaries(tmp_path_factory):
                 other.execute_command("CLUSTER", "MEET", "127.0.0.1", port_of(node), bus)
             nodes.append(node)
         until(lambda: all(b"state:ok" in node.execute_command("CLUSTER", "INFO") for node in nodes), "the cluster did not form")
-        for node, tag in zip(nodes, "bca", strict=True):  # a hash tag for each range
+        for node, tag in zip(nodes, "bca", strict=True):  # each hash tag maps to that node's slot range
             node.mset({f"{prefix}/{{{tag}}}": tag for prefix in ("whole", "part", "moving")})
         yield nodes
 

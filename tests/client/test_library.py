@@ -30,7 +30,7 @@ def test_keys_values_and_expiry(service, mode):
     until(lambda: client.get("brief") is None, "the key did not expire")
 
 
-def test_a_session_reads_its_own_writes_and_can_be_handed_on(service):
+def test_a_session_reads_its_own_writes_and_can_be_resumed_from_its_token(service):
     client = service.client("ap")
     session = client.session()
     session.put("cart", "full")
@@ -73,7 +73,7 @@ def test_a_write_whose_response_is_lost_is_repeated_only_if_that_is_safe(service
     assert lossy.writes == 1
 
     lossy.lose = 1
-    with pytest.raises(OutcomeUnknown):  # not ConditionFailed, after which it would increment again
+    with pytest.raises(OutcomeUnknown):  # not ConditionFailed, which would make update() increment again
         client.update("lost", increment)
     assert client.get("lost").value == b"2"
 
@@ -124,7 +124,7 @@ def test_a_lock_excludes_others_and_its_tokens_grow(service):
         successor.renew()
 
 
-def test_a_lock_resolves_lost_responses(service, lossy):
+def test_acquire_renew_and_release_succeed_despite_lost_responses(service, lossy):
     lock = service.client(lossy.url).lock("lossy-lock", ttl=60, wait=30)
     for step in (lock.acquire, lock.renew, lock.release):
         lossy.lose = 1
@@ -141,7 +141,7 @@ def test_waiters_cannot_use_up_the_holders_rate_limit(service, lossy):
         lossy.lose = 1
         lock.renew()
     assert service.client().get("limited-lock") is None
-    with pytest.raises(RateLimited):  # the reserve has a limit too
+    with pytest.raises(RateLimited):  # the extra allowance that let the holder renew is limited too
         for _ in range(200):
             with contextlib.suppress(ConditionFailed):
                 client.delete("limited-lock", if_version=lock.token)

@@ -87,13 +87,13 @@ def test_an_update_is_applied_at_most_once(seeds):
         (increment_a_counter, "client.ConditionFailed", HoldfastError, "not applied once|false error"),
     ],
 )
-def test_negative_control(monkeypatch, workload, target, mutant, violation):
+def test_the_simulation_detects_a_deliberately_broken_client(monkeypatch, workload, target, mutant, violation):
     monkeypatch.setattr(f"holdfast_client.{target}", mutant)
     with pytest.raises(AssertionError, match=violation):
         simulate(workload, 150)
 
 
-def test_an_unconfirmed_attempt_is_read_back_after_the_wait(monkeypatch):
+def test_acquire_reads_the_lock_back_after_a_lost_response_even_if_its_wait_has_expired(monkeypatch):
     world, faults = World(monkeypatch), iter(["lost response"])
     world.fault = lambda: next(faults, "")
     world.run(lambda: world.call(world.client().lock("k", ttl=600, wait=3).acquire))
@@ -108,7 +108,7 @@ def test_acquire_times_out_after_its_wait_during_an_outage(monkeypatch, fault, c
     assert isinstance(world.calls[0].result, LockTimeout) and isinstance(world.calls[0].result, cause) and 9 <= world.now < 11
 
 
-def test_a_waiter_outlasts_a_rate_limit(monkeypatch):
+def test_acquire_keeps_waiting_until_a_rate_limit_ends(monkeypatch):
     world = World(monkeypatch)
     world.fault = lambda: "429" if world.now < 3000 else ""
     world.run(lambda: world.call(world.client().lock("k", ttl=30).acquire))

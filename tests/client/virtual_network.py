@@ -20,7 +20,7 @@ FAULTS = ("refused", "503", "429", "504", "lost request", "late request", "lost 
 
 @dataclass
 class Call:
-    """One call of the library. `writes` counts those applied, also after the call has ended."""
+    """One call of the library. `writes` counts the writes that it caused, including those applied after it ended."""
 
     actor: greenlet
     name: str
@@ -47,7 +47,7 @@ def response(status: int, body: bytes | dict[str, Any], headers: Mapping[str, st
 
 
 class World:
-    """`fault()` chooses what happens to each request."""
+    """The simulation: a virtual clock, a scheduler, the network and one key. `fault()` chooses what happens to each request."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, seed: int = 0, fault_rate: float = 0.0) -> None:
         self.random, self.now, self.key, self.requests = random.Random(seed), 0.0, Key(), 0

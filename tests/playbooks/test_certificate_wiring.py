@@ -32,7 +32,7 @@ def test_the_renewal_port_stays_open_when_firewall_openings_is_overridden(tmp_pa
 
 
 def prepare_acme(place: Path, prod: Path, **given):
-    """The steps of preflight.yml and hosts.yml that concern ACME and need no host."""
+    """Run the tasks of preflight.yml and hosts.yml that concern ACME and need no host."""
     [checks] = [play for play in yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text()) if play["name"] == "Check all hosts"]
     [ca] = [play for play in yaml.safe_load((ROOT / "playbooks/hosts.yml").read_text()) if play["name"] == "Create the private CA"]
     tasks = [task for task in checks["tasks"] if "acme" in task["name"].lower() or "distributors" in task["name"]]
@@ -42,7 +42,7 @@ def prepare_acme(place: Path, prod: Path, **given):
 
 
 @pytest.mark.long
-def test_acme_is_ordered_by_the_first_name_server_and_trusted_by_runbooks(tmp_path):
+def test_the_acme_certificate_is_ordered_by_the_first_name_server_and_trusted_by_runbooks(tmp_path):
     prod, given = inventory(tmp_path, ZONES + STANDBY, domain="kv.example.net"), {"production_state_dir": str(tmp_path / "state")}
     succeeded(prepare_acme(tmp_path, prod, **given))
     assert {path.name for path in (prod / "pki").iterdir()} == {"ca.pem", "ca.key", "acme.key", "acme.csr"}

@@ -25,7 +25,7 @@ SILENT = NEW | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansib
 
 
 def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
-    """The batch sizes of the real play, after the real tasks have inspected the nodes."""
+    """Inspect the nodes with the real tasks, and return the batch sizes that the rollout then uses."""
     for name, text in {"docker": DOCKER, "cat": CAT}.items():
         write_program(place / name, text)
     variables = {

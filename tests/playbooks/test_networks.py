@@ -80,7 +80,7 @@ def test_hosts_in_the_load_balancers_subnet_connect_directly(hosts):
     assert {"name": "load_balancer", "ports": [5001, 5002], "from": ["10.0.0.0/24"]} in hosts["b1"]["firewall_openings"]
 
 
-def test_edges_listen_on_the_load_balancers_address_and_outlast_its_checks(hosts):
+def test_edges_listen_on_the_load_balancers_address_and_draining_waits_for_its_health_checks(hosts):
     assert hosts["b1"]["edge_extra_addresses"] == ["203.0.113.9"]
     assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, "AWS's defaults"
 

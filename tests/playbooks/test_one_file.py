@@ -139,7 +139,7 @@ def test_an_inventory_from_an_earlier_init_resolves_the_same(shapes, tmp_path):
     ), output
 
 
-def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
+def test_preflight_says_where_to_add_missing_backup_credentials(tmp_path):
     assert init.main(arguments(tmp_path / "mine", ZONES, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
     done = without_hosts(tmp_path / "mine", tmp_path, "-e", "vault_backup_s3_key_id=given")
@@ -153,8 +153,8 @@ def without_hosts(inventory: Path, place: Path, *given: str):
     return playbook("playbooks/preflight.yml", "-i", inventory, *given, ANSIBLE_SSH_EXECUTABLE=str(place / "ssh"))
 
 
-def test_the_manual_names_every_port(shapes, tmp_path):
-    """Operators build their security groups from that table."""
+def test_the_security_page_lists_every_open_port(shapes, tmp_path):
+    """Operators build their security groups from the port table in docs/security.md."""
     hosts = resolve(shapes / "example", "network_host", tmp_path / "playbooks").values()
     opened = {int(port) for host in hosts for opening in host["network_host"]["openings"] for port in opening["ports"]}
     rows = re.findall(r"(?m)^\| (\d[^|]*)\|", (ROOT / "docs/security.md").read_text())

@@ -72,7 +72,7 @@ def test_every_secret_is_generated_strong_encrypted_and_never_printed(workspace)
 
 
 def test_a_single_file_inventory_gets_the_same_secrets(workspace):
-    """Its group_vars directory does not exist yet."""
+    """A single-file inventory has no group_vars directory yet."""
     shutil.rmtree(workspace / "inventories/mine")
     assert init.main(arguments(workspace / "inventories/mine", ZONES), "init") == 0
     succeeded(generate(workspace))

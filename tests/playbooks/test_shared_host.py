@@ -51,7 +51,7 @@ def test_the_shared_host_is_monitored_once(hosts):
 
 @pytest.mark.parametrize("before", [None, 0o700], ids=["new", "closed before"])
 def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
-    """The backup server keeps its repositories there, and the backup containers mount it."""
+    """The backup server keeps its repositories in that parent directory, and the backup containers mount it."""
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)

@@ -11,7 +11,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.release import __version__
 from runs import ROOT, Runs
 
-#: The real ansible-playbook, but it reports the version in its first argument.
+#: Runs the real ansible-playbook with a fake version number, taken from the first argument.
 FAKED = """
 import sys, ansible.release
 ansible.release.__version__ = sys.argv.pop(1)
@@ -40,7 +40,7 @@ def processes(done):
 
 
 @pytest.mark.parametrize("name", ["runbooks/move.yml", pytest.param("put_back.yml", marks=pytest.mark.long)])
-def test_an_untested_release_refuses_a_runbook_before_any_change(tmp_path, name):
+def test_an_untested_ansible_version_refuses_a_runbook_before_any_change(tmp_path, name):
     done = play_as("2.99.0", tmp_path / name)
     assert done.returncode == 2 and "2.99.0" in done.stderr and "PLAY" not in done.stdout, done.stdout + done.stderr
     assert not list(tmp_path.rglob("changed"))
@@ -48,7 +48,7 @@ def test_an_untested_release_refuses_a_runbook_before_any_change(tmp_path, name)
     assert shlex.split(done.stderr.splitlines()[-1]) == fix
 
 
-def test_an_untested_release_runs_playbooks_without_the_patches(tmp_path):
+def test_an_untested_ansible_version_runs_playbooks_without_the_patches(tmp_path):
     done = play_as("2.99.0", tmp_path / "play.yml")
     assert done.returncode == 0 and (tmp_path / "changed").exists() and processes(done) == 2, done.stdout + done.stderr
 
@@ -58,7 +58,7 @@ def test_a_new_patch_release_runs_a_runbook_with_the_patches(tmp_path):
     assert done.returncode == 0 and (tmp_path / "runbooks/changed").exists() and processes(done) == 1, done.stdout + done.stderr
 
 
-def test_a_vault_and_a_weak_password_corrupt_neither_output_nor_record(tmp_path):
+def test_secret_masking_corrupts_neither_the_output_nor_the_run_record(tmp_path):
     """Ansible masks secrets in any text. This password occurs in `holdfast_evidence`, and every vault has a token named "runbooks"."""
     runs = Runs(tmp_path)
     (tmp_path / "password").write_text("holdfast")

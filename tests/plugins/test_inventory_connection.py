@@ -36,7 +36,7 @@ def test_tasks_for_localhost_run_locally(tmp_path, entry, strategy):
 
 
 def test_a_server_named_localhost_keeps_its_connection(tmp_path):
-    """Otherwise its firewall and sshd settings would be applied to the control machine."""
+    """With a local connection, that server's firewall and sshd settings would be applied to the control machine."""
     (tmp_path / "hosts").write_text("[zones]\nlocalhost ansible_connection=ssh\n")
     (tmp_path / "plays.yml").write_text("- {hosts: zones, tasks: [ansible.builtin.assert: {that: ansible_connection == 'ssh'}]}")
     succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts"))

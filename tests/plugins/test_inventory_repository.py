@@ -1,4 +1,4 @@
-"""The inventory's directory is a Git working directory, with the other files and the line endings that come with it."""
+"""An inventory works inside a Git working directory, despite unrelated files and converted line endings."""
 
 import pytest
 from git_clones import clone, commit, git
@@ -45,7 +45,7 @@ def test_other_files_are_skipped_and_every_kind_of_source_is_read(inventory):
     assert set(done.stdout.rpartition("):")[2].split()) == expected and SECRET not in done.stderr
 
 
-def test_a_broken_source_and_a_directory_without_one_still_fail(inventory):
+def test_a_broken_or_missing_inventory_source_still_fails(inventory):
     assert list_hosts(inventory, {"west.yml": "zones:\n  hosts: {d1\n"}).returncode != 0
     assert list_hosts(inventory.parent / "other", {"LICENSE": "MIT License\n"}).returncode != 0
 

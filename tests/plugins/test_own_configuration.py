@@ -8,7 +8,7 @@ from init_arguments import ZONES, arguments
 from operator_setup import BIN
 from runs import ROOT
 
-#: The operator's play, with group_vars of its own, after one of ours.
+#: An operator's playbook that imports a Holdfast playbook, and then runs a play with its own group_vars.
 WRAPPER = f"""
 - import_playbook: {ROOT}/playbooks/ports.yml
 - hosts: all[0]
@@ -46,7 +46,7 @@ def inventory(tmp_path_factory):
     return place
 
 
-def test_the_inventory_wins_in_our_plays_and_the_operators_plays_keep_their_precedence(tmp_path, inventory):
+def test_inventory_variables_override_playbook_group_vars_only_in_holdfasts_plays(tmp_path, inventory):
     (tmp_path / "all.yml").write_text(WRAPPER)
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "group_vars/zones.yml").write_text("served_networks: from_playbook")
@@ -55,7 +55,7 @@ def test_the_inventory_wins_in_our_plays_and_the_operators_plays_keep_their_prec
     assert "own=from_playbook" in done.stdout
 
 
-def test_our_plays_get_their_strategy_handlers_role_variables_and_plugins(tmp_path):
+def test_holdfasts_plays_keep_their_settings_and_plugins_under_a_custom_config(tmp_path):
     for directory in filter(lambda path: path.is_dir(), (ROOT / "runbooks").iterdir()):
         (tmp_path / directory.name).symlink_to(directory)
     (tmp_path / "roles/small/vars").mkdir(parents=True)
@@ -67,7 +67,7 @@ def test_our_plays_get_their_strategy_handlers_role_variables_and_plugins(tmp_pa
 
 
 @pytest.mark.long
-def test_a_region_that_ansible_renames_is_refused_with_the_setting(tmp_path):
+def test_a_region_group_that_ansible_renames_is_refused_and_the_error_names_the_setting(tmp_path):
     hosts = [host.replace("east", "eu-1") for host in ZONES]
     subprocess.run([ROOT / "bin/holdfast-deploy", "init", *arguments(tmp_path / "prod", hosts)], check=True)
     done = play(tmp_path, ["force_valid_group_names=silently"], ROOT / "playbooks/ports.yml", "-i", "prod")

@@ -22,7 +22,7 @@ from holdfast_cli.deploy import extra_vars
 from runbook_support import runbook_arguments
 
 TEXT = load("evidence", "evidence_text", "filter_plugins")
-#: Saves the arguments that a task sees. Then it fails, to check the reason that a rollback step sees.
+#: A runbook that saves the arguments as a task sees them. It then fails, so that the test can check `reason` during the rollback.
 RUNBOOK = """
 - name: 1 Open
   hosts: one
@@ -51,7 +51,7 @@ def refusal(runbook, **given):
     return runbook_arguments.refusal([], given, ROOT / f"runbooks/{runbook}.yml")
 
 
-def test_free_text_is_literal_in_every_form_of_e_and_in_the_rollback(tmp_path):
+def test_free_text_extra_vars_are_not_templated_in_tasks_or_in_the_rollback(tmp_path):
     runs = Runs(tmp_path)
     (tmp_path / "runbooks/move.yml").write_text(RUNBOOK)
     (tmp_path / "note/tasks").mkdir(parents=True)
@@ -174,7 +174,7 @@ def test_an_argument_that_would_be_ignored_is_refused(runbook, given, named):
 
 
 @pytest.mark.parametrize("runbook", sorted(RUNBOOK_ARGUMENTS))
-def test_own_arguments_and_the_projects_variables_pass(runbook):
+def test_a_runbook_accepts_its_own_arguments_and_all_project_variables(runbook):
     files = [
         *ROOT.glob("roles/*/defaults/main.yml"),
         *ROOT.glob("playbooks/group_vars/*.yml"),

@@ -59,7 +59,7 @@ def test_cleanup_reuses_a_prompted_ssh_password_ssh_options_and_known_hosts(tmp_
         runbook = FailingRunbook(tmp_path, ansible_connection="ssh", ansible_host="127.0.0.1")
         options = "-J -k -u root --ssh-common-args='-oPort=2222 -oUserKnownHostsFile=/dev/null'"
         command = runbook.runner(options, {"Vault password:": VAULT_PASSWORD, "SSH password:": "for ssh only"})
-        # No shared connection, which would let the cleanup in without a password.
+        # Disable SSH multiplexing: a shared connection would let the cleanup log in without a password.
         settings = {"ANSIBLE_HOST_KEY_CHECKING": "True", "ANSIBLE_SSH_ARGS": "-oControlMaster=no", "ANSIBLE_STRATEGY": strategy}
         runbook.assert_cleaned_up(host.run(*command, env=runbook.env | settings))
     finally:

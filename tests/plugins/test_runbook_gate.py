@@ -176,7 +176,7 @@ def test_a_runbook_is_refused_without_the_callback_plugin(tmp_path):
 
 
 @pytest.mark.long
-def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
+def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
     shutil.copytree(ROOT / "plugins", tmp_path / "open/plugins")
     (tmp_path / "open/cli").symlink_to(ROOT / "cli")
@@ -184,7 +184,8 @@ def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     gate.write_text(gate.read_text().replace("if self._shut:", "if False:"))
     assert "if False:" in gate.read_text()
     ungated = Stage(tmp_path / "stage", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path / "open/plugins/callback"))
-    shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)  # the callbacks next to a playbook come first
+    # Copied because Ansible prefers the callback plugins next to a playbook.
+    shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)
     (tmp_path / "open/playbooks").symlink_to(ROOT / "playbooks")
     ungated._file = lambda runbook: tmp_path / f"open/runbooks/{runbook}.yml"
     result = ungated.run("dr_failback", dead=("a1", "b1"))

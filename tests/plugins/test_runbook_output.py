@@ -116,7 +116,7 @@ def test_a_long_task_keeps_showing_its_time(deploy, terminal):
     assert process.returncode == 0
 
 
-def test_another_stdout_callback_keeps_stdout_to_itself(deploy):
+def test_a_custom_stdout_callback_is_the_only_writer_to_stdout(deploy):
     deploy.variables["ANSIBLE_STDOUT_CALLBACK"] = "ansible.posix.json"
     done = deploy.short("-e", "refused=1")
     assert done.returncode == 2 and json.loads(done.stdout)["stats"]["one"]["failures"] == 1 and not deploy.logs()
@@ -130,7 +130,7 @@ def test_options_that_ask_for_ansibles_output_get_it(deploy, option):
 
 
 @pytest.mark.long
-def test_a_log_that_cannot_be_written_does_not_stop_the_run_and_credentials_are_not_repeated(deploy):
+def test_an_unwritable_log_does_not_stop_the_run_and_passwords_are_not_printed(deploy):
     (deploy.place / "holdfast").touch()
     done = deploy.short("-e", "broken=1 ansible_become_password=hunter2")
     assert done.returncode == 2 and "TASK [" in done.stdout and "Next:" in done.stdout and "hunter2" not in done.stdout, done
@@ -160,7 +160,7 @@ def test_a_dry_run_shows_the_plan_and_asks_nothing(deploy):
 def test_preflight_within_a_runbook_shows_the_hosts_without_suggesting_site(deploy):
     place = deploy.place / "prod"
     subprocess.run([ROOT / "bin/holdfast-deploy", "init", *arguments(place, ZONES)], check=True)
-    first = yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text())[:1]  # it contacts no host
+    first = yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text())[:1]  # the first play contacts no host
     for name in ("group_vars", "vars"):
         (deploy.place / "runbooks" / name).symlink_to(ROOT / "playbooks" / name)
     (deploy.place / "runbooks/first.yml").write_text(yaml.safe_dump(first))

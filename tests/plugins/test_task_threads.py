@@ -68,7 +68,7 @@ def command(place, play, *arguments):
     ]
 
 
-def test_the_results_are_those_of_worker_processes(tmp_path):
+def test_threads_give_the_same_results_as_worker_processes(tmp_path):
     outputs = []
     for strategy, processes in (("linear", 2), ("mitogen_linear", 1)):
         (place := tmp_path / strategy).mkdir()

@@ -4,7 +4,7 @@ import re
 
 from conftest import Break, rule_tests
 
-#: leftovers and find_slow act only on what an argument names.
+#: Commands that change nothing. leftovers and find_slow make changes only when given remove, out= or back=.
 READ_ONLY = re.compile(r" --check\b|^holdfast-deploy (health|leftovers|run find_slow) (?!.*(remove|out=|back=))")
 
 

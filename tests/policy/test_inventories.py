@@ -26,7 +26,7 @@ def variable_files(root: Path) -> dict[Path, dict[str, Any]]:
 
 
 def values(variables: Any, name: str = "") -> Iterator[tuple[str, Any]]:
-    """Every leaf with the name of the variable or key it belongs to."""
+    """Yield (name, value) for every scalar in nested variables. The name is that of the nearest variable or key."""
     if isinstance(variables, dict):
         for key, value in variables.items():
             yield from values(value, str(key))

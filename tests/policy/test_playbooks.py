@@ -100,7 +100,7 @@ def phases_of_one_play_end_together(root: Path) -> list[str]:
 
 
 def runbooks_leave_evidence(root: Path) -> list[str]:
-    """Open, Close and, before a Switch, Confirm must use role evidence. Tags must not be able to skip Open."""
+    """The Open and Close phases must use role evidence, as must Confirm if a Switch follows. Tags must not be able to skip Open."""
     violations = []
     for path in runbooks(root):
         plays, entered = load(path), []

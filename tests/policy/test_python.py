@@ -50,7 +50,8 @@ def imports(known: dict[str, Path], name: str) -> tuple[set[str], set[str]]:
                 foreign.add(first)
             else:
                 is_module = rest in known or f"{rest}.__init__" in known
-                own.add(rest if is_module else rest.rpartition(".")[0] or "__init__")  # an imported name counts as its module
+                # `from module import name` counts as importing the module.
+                own.add(rest if is_module else rest.rpartition(".")[0] or "__init__")
     return own, foreign
 
 

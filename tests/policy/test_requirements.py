@@ -94,7 +94,7 @@ def test_pip_and_the_launchers_accept_the_same_pythons():
     assert list(accepted.filter(f"3.{minor}" for minor in range(40))) == PYTHONS
 
 
-def test_the_patches_accept_exactly_the_pinned_releases():
+def test_the_patches_accept_exactly_the_pinned_dependency_versions():
     tested = runpy.run_path(str(ROOT / "plugins/ansible_patches/__init__.py"))["TESTED"]
     for name, series in tested.items():
         pinned = re.findall(rf"^{name}==(\d+)\.(\d+)", (ROOT / "requirements.txt").read_text(), re.M)

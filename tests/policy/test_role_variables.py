@@ -10,7 +10,7 @@ def test_the_reference_is_current():
     assert (ROOT / PAGE).read_text() == generate(ROOT), "run: python cli/holdfast_cli/dev/role_variables.py"
 
 
-def test_it_follows_the_specs_and_the_playbooks_defaults(tmp_path):
+def test_the_reference_reflects_argument_specs_and_playbook_defaults(tmp_path):
     for file in [*ROOT.glob("roles/*/meta"), *ROOT.glob("roles/*/defaults"), ROOT / "playbooks/group_vars"]:
         shutil.copytree(file, tmp_path / file.relative_to(ROOT))
     break_tree(tmp_path, "roles/edge/meta/argument_specs.yml", "TCP port for CP mode.", "<a|b>")

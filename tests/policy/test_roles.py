@@ -102,7 +102,10 @@ def units_are_named(root: Path) -> list[str]:
 
 
 def switches_and_numbers_may_be_text(root: Path) -> list[str]:
-    """Every use must convert the value: the command line and INI inventories give strings, and the string `false` is truthy."""
+    """Boolean and numeric options must be converted at every use.
+
+    The command line and INI inventories give strings, and the string `false` is truthy.
+    """
     options = {name: option["type"] for role in roles(root) for name, option in specs(role).items()}
     kinds = {name: kind for name, kind in options.items() if kind in ("bool", "int", "float")}
     violations = []
@@ -165,7 +168,7 @@ def packages_wait_for_other_installers(root: Path) -> list[str]:
 
 
 def the_lab_has_every_package(root: Path) -> list[str]:
-    """Lab hosts can install only the cached packages."""
+    """Every package that a role installs must be in LAB_PACKAGES, because lab hosts can install only cached packages."""
     known = set((root / LAB_PACKAGES).read_text().split())
     violations = []
     for role in roles(root):

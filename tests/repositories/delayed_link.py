@@ -40,13 +40,13 @@ class Relay(socketserver.BaseRequestHandler):
 class DelayedLink(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
     request_queue_size = 1024
-    #: Faults, counted for each connection.
+    #: Fault injection: close or stall each connection after it has carried this many bytes.
     cut_after_bytes = silent_after_bytes = math.inf
 
 
 @contextlib.contextmanager
 def delayed(server, milliseconds: float, port: int = 0) -> Iterator[DelayedLink]:
-    """A link to one of servers.py's servers. Its `url` replaces the server's."""
+    """Start a delaying relay in front of a server from servers.py. Connect to the relay's `url` instead of the server's."""
     with DelayedLink((server.address, port), Relay) as link:
         link.target, link.round_trip = (server.address, server.port), milliseconds / 1000
         link.url = server.url.replace(f":{server.port}/", f":{link.server_address[1]}/")

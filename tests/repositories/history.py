@@ -25,7 +25,7 @@ sys.path.insert(0, str(ROOT / "app/src"))
 from holdfast import moments
 from holdfast.backup import sets
 
-#: By default a timer fires every three to four minutes.
+#: Time between backups. By default the backup timer fires every three to four minutes.
 INTERVAL_SECONDS = 210
 THREE_DAYS = 72 * 3600 // INTERVAL_SECONDS
 #: The AOF grows by about this much per second on a node with few writes.
@@ -72,7 +72,7 @@ class History:
         return times
 
     def prepend(self, place: Path, count: int = THREE_DAYS) -> None:
-        """Follow each node's newest snapshot with one that also has `count` earlier backups. The stores are rebuilt in `place`."""
+        """Give each node a new snapshot: the content of its newest one, plus `count` earlier backups. The stores are rebuilt in `place`."""
         for snapshot in json.loads(self.restic("snapshots", "--json", "--latest=1")):
             store, when = place / snapshot["tags"][0], time.gmtime(datetime.fromisoformat(snapshot["time"]).timestamp() + 1)
             self.restic("restore", f"{snapshot['id']}:{os.path.commonpath(snapshot['paths'])}", "--target", store)

@@ -99,7 +99,7 @@ class Sshd(Server):
         lines += ["Subsystem sftp internal-sftp", "ForceCommand internal-sftp"]
         # Copied because that user may have no access to the checkout, for example in a private home directory.
         self.programs = shutil.copytree(UNPACKED / "usr", self.place / "usr", ignore=shutil.ignore_patterns("share"))
-        libexec = self.programs / "lib/openssh"  # newer releases consist of several programs
+        libexec = self.programs / "lib/openssh"  # newer OpenSSH releases split sshd into several programs
         parts = {"SshdSessionPath": libexec / "sshd-session", "SshdAuthPath": libexec / "sshd-auth"}
         lines += [f"{name} {path}" for name, path in parts.items() if path.exists()]
         (self.place / "sshd_config").write_text("\n".join(lines) + "\n")

@@ -1,4 +1,7 @@
-"""The inventory's backup and the recovery kit, with the real commands, restic and servers; and `site` on empty hosts."""
+"""The inventory's backup and the recovery kit, with the real commands, restic and servers.
+
+Also checks that `site` refuses empty hosts that already have backups.
+"""
 
 import base64
 import json

@@ -122,7 +122,7 @@ def test_every_line_can_be_fetched_until_its_retention_ends(archived):
         assert code == 0 and len(lines) == 4, (day, lines)
         text = json.dumps(lines)
         assert text.count("from p:") == 3 and "203.0.113.7" not in text
-    for _ in range(5):  # each gap counts as two days, and the first snapshot after one still has the days before it
+    for _ in range(5):  # retention counts each 25-day gap as two days, and the first snapshot after a gap still has the earlier days
         archived.now += 25 * DAY
         archived.write()
         assert archived.archive() == 0 and archived.keep.main(["retain"]) == 0

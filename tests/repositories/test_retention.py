@@ -21,7 +21,7 @@ LOCK = "?" * 64  # matches only complete locks: restic's temporary files have lo
 
 
 class Operations:
-    """An operations host with restic's server, and the host a1 that can only append."""
+    """An operations host that runs restic's REST server, and its client a1, which has append-only access."""
 
     def __init__(self, place: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.place, self.port = place, free_port()
@@ -134,7 +134,7 @@ def test_a_check_and_a_backup_do_not_wait_for_each_other(operations, monkeypatch
 
 
 def test_the_role_can_open_a_repository_during_a_prune(operations):
-    """Also in check mode. Neither run leaves a lock behind."""
+    """Runs the role both normally and in check mode. Neither run leaves a lock behind."""
     operations.snapshot("good", operations.now)
     locks = operations.repositories / "a1/locks"
     host = operations.host

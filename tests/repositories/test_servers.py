@@ -56,7 +56,7 @@ def test_an_uploaded_backup_is_encrypted_and_restores(host, server, tmp_path):
 
 
 def test_system_cas_are_trusted_only_when_enabled(server, host, tmp_path):
-    """As with a public S3 service: the host trusts the server's certificate, and backup_ca_file has another CA."""
+    """Simulates a public S3 service: the system's CAs trust the server's certificate, but backup_ca_file has an unrelated CA."""
     if not server.ca:
         pytest.skip("SFTP has no certificates")
     (tmp_path / "other.pem").write_text(pem(Authority("Holdfast").certificate))
@@ -66,7 +66,7 @@ def test_system_cas_are_trusted_only_when_enabled(server, host, tmp_path):
     assert len(public.snapshots()) == 1
     assert public.play("access")[0] == 0
     with subprocess.Popen([public.programs / "holdfast-restic", public.access, "cat", "config"], env=public.env, stderr=PIPE) as restic:
-        refusal = restic.stderr.readline().decode()  # it would try again for minutes
+        refusal = restic.stderr.readline().decode()  # read only the first error, because restic retries for minutes
         restic.kill()
     assert server.identity_error in refusal
 
@@ -119,7 +119,7 @@ def lines(capsys) -> list[dict]:
 def test_the_operations_host_prunes_and_checks_the_repositories(host, program, server, capsys):
     """A host without a repository is ignored by `list`, but is an error for `retain`."""
     paths = [str(host.place / "store/db_g1" / part) for part in ("sets", "files")]
-    for day in ("2026-01-01", "2026-02-01"):  # a gap counts as two days, so these are four and two days old
+    for day in ("2026-01-01", "2026-02-01"):  # retention counts a long gap as two days, so these snapshots count as four and two days old
         old = host.restic("backup", "--time", f"{day} 00:00:00", "--host", "a1", "--tag", "db_g1", *paths)
         assert old.returncode == 0, old.stderr
     before = host.snapshots()

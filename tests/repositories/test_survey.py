@@ -1,4 +1,4 @@
-"""What a recovery reads from repositories that are distant, large or faulty, with real restic and servers."""
+"""How a recovery finds backups in distant, large or faulty repositories. Uses the real restic and real servers."""
 
 import json
 import os
@@ -49,7 +49,7 @@ def site(request, tmp_path):
         yield Site(tmp_path, server, link)
 
 
-def test_the_newest_backup_is_found_and_a_wrong_key_is_named(site, tmp_path):
+def test_the_newest_backup_is_found_and_wrong_host_and_client_keys_are_told_apart(site, tmp_path):
     newest = site.upload(3)[-1]
     assert site.survey()["chosen"]["moment"] == newest
     assert site.survey(host_keys=new_key(tmp_path / "other"))["kind"] == "UnknownServer"
@@ -59,7 +59,7 @@ def test_the_newest_backup_is_found_and_a_wrong_key_is_named(site, tmp_path):
 @pytest.mark.long
 @every_kind
 def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
-    """Deploying the hosts leaves 210 s of the RTO for these downloads."""
+    """Once the hosts are deployed, 210 s of the RTO remain for these downloads."""
     newest = site.upload(THREE_DAYS)[-1]
     assert site.host.play("access")[0] == 0
     site.link.round_trip, started = 0.09, time.monotonic()
@@ -67,7 +67,7 @@ def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
     assert found["chosen"]["moment"] == newest and site.survey(earlier=found) == found
     surveyed = time.monotonic()
     snapshots = json.loads(succeeded(site.host.restic("--no-lock", "snapshots", "--json")).stdout)
-    for part in ("sets", "*"):  # as role restore does
+    for part in ("sets", "*"):  # download the backup metadata first and then all files, as role restore does
         target = site.host.place / f"restored-{len(part)}"
         succeeded(site.host.restic("--no-lock", "restore", snapshots[-1]["id"], f"--include={site.store}/{part}", f"--target={target}"))
     print(f"control machine: {surveyed - started:.0f} s; host: {time.monotonic() - surveyed:.0f} s")
@@ -118,7 +118,7 @@ def test_a_time_before_a_damaged_pack_can_be_recovered(site):
 
 
 @pytest.mark.long
-def test_a_later_upload_is_noticed_and_has_the_public_certificate_without_its_key(site, monkeypatch):
+def test_the_survey_finds_a_newer_upload_and_its_certificate_but_the_key_is_not_backed_up(site, monkeypatch):
     site.upload(1)
     before, (certificate, key) = site.survey(), map(pem, Authority("ACME server").issue(["cp.example.net"]))
     (site.host.place / "public.pem").write_text(certificate + key)

@@ -23,7 +23,7 @@ def east(tmp_path):
 
 
 @pytest.mark.long
-def test_restores_to_after_and_before_the_switch(east):
+def test_backups_from_before_and_after_the_format_switch_can_be_restored(east):
     def client(app):
         return Client(f"http://127.0.0.1:{app.port}", TOKENS["boss"], timeout=60)
 

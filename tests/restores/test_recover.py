@@ -137,7 +137,7 @@ def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
     lost.replace_with_empty_hosts()
     code, output = lost.recover("--check")
     assert code == 0 and lost.is_untouched(), output
-    (lost.east.place / "stuck").write_text("db_g3")  # in the middle of the swap
+    (lost.east.place / "stuck").write_text("db_g3")  # fail on db_g3 in the middle of the data swap
     code, output = lost.recover()
     assert code == 2 and "phase 5" in output, output
     (lost.east.place / "stuck").unlink()
@@ -155,7 +155,7 @@ def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
     assert lost.stored() == stored
 
 
-def test_bad_repositories_are_refused_and_a_majority_is_enough(lost):
+def test_recovery_refuses_bad_repositories_but_needs_only_a_majority_of_them(lost):
     lost.write_key("first")
     between = lost.region.moment_between()
     lost.write_key("undone")
@@ -174,7 +174,7 @@ def test_bad_repositories_are_refused_and_a_majority_is_enough(lost):
 
     code, output = lost.recover(without="host-db_g3", to=moment(between))
     assert code == 0 and lost.stored() == stored, output
-    lost.region.bootstrap()  # the next steps of playbooks/zones.yml
+    lost.region.bootstrap()  # bootstrap and repair, as playbooks/zones.yml would do next
     lost.region.command("repair", "db_g3")
     assert lost.region.states() == ["member"] * 3
     lost.start_apps()

@@ -16,8 +16,8 @@ pytestmark = pytest.mark.long
 WRITTEN = 1 << 20
 
 
-def test_old_backups_are_pruned_and_the_first_upload_afterwards_restores(tmp_path, monkeypatch):
-    from backups import rewrite, write  # on the path once restores is imported
+def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restorable(tmp_path, monkeypatch):
+    from backups import rewrite, write  # importing `restores` puts this module on sys.path
 
     cluster = Cluster(tmp_path)
     cluster.nodes["db_g1"].extra = ["aof-timestamp-enabled yes"]

@@ -160,7 +160,7 @@ def test_no_data_is_swapped_if_the_fence_misses_a_node(east: RestoredRegion) -> 
 
 
 @pytest.mark.long
-def test_a_partial_adoption_is_resumed(east: RestoredRegion) -> None:
+def test_a_restore_that_promoted_only_some_nodes_can_be_resumed(east: RestoredRegion) -> None:
     """Two of three nodes are promoted. That quorum accepts writes, but cannot read restored keys until the third is promoted."""
     to = two_writes(east, "before", "after")
     (east.place / "cut").write_text(PARTIAL_ADOPTION)
@@ -180,7 +180,7 @@ def test_a_partial_adoption_is_resumed(east: RestoredRegion) -> None:
 
 @pytest.mark.long
 def test_restore_key_uses_the_active_regions_epoch(east: RestoredRegion) -> None:
-    """The other region is fenced at a higher epoch, which no write or response carries."""
+    """The other region is fenced at a higher epoch, but writes and responses still carry the active region's epoch."""
     to = two_writes(east, "wanted", "wrong")
     with west_fenced(east.root / "west", east.place, epoch=99):
         code, output = east.play("restore_key", face="cp", key="k", to=to, write="yes", confirm="k")
@@ -189,8 +189,8 @@ def test_restore_key_uses_the_active_regions_epoch(east: RestoredRegion) -> None
 
 
 @pytest.mark.long
-def test_a_key_with_special_characters_is_restored_to_seconds_ago(east: RestoredRegion) -> None:
-    """No backup covers that time yet. The time is given in the audit log's format."""
+def test_a_key_with_special_characters_is_restored_to_its_value_a_few_seconds_ago(east: RestoredRegion) -> None:
+    """The restore time is later than the newest backup, and is given in the audit log's format."""
     key = "-x {{ 7*7 }} $HOME"
     east.region.collect()
     assert east.cp.write(key, "wanted").status == 200
@@ -203,7 +203,7 @@ def test_a_key_with_special_characters_is_restored_to_seconds_ago(east: Restored
 
 
 @pytest.mark.long
-def test_a_region_is_restored_to_seconds_ago(east: RestoredRegion) -> None:
+def test_a_region_is_restored_to_its_state_a_few_seconds_ago(east: RestoredRegion) -> None:
     east.region.collect()
     assert east.cp.write("k", "good").status == 200
     to = east.region.moment_between() * 1000
@@ -216,7 +216,7 @@ def test_a_region_is_restored_to_seconds_ago(east: RestoredRegion) -> None:
 
 @pytest.mark.long
 def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
-    """Losing the lock during the fence prevents the swap; losing it during the swap prevents the adoption. A rerun finishes."""
+    """A run that loses its lock while fencing swaps no data; one that loses it while swapping promotes no node. A rerun finishes."""
     to = two_writes(east, "kept", "undone")
     kept, lock = east.kept(), east.root / "db_g1.lock"
     for at, states, swapped in (("region fence", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
@@ -233,7 +233,10 @@ def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
 
 @pytest.mark.long
 def test_rerunning_a_completed_restore_swaps_no_data(east: RestoredRegion) -> None:
-    """Only the completion was not recorded. The nodes vote, so they are not fenced or swapped again, even without the saved data."""
+    """Simulates a restore that finished but was not marked as ended.
+
+    The nodes vote, so a rerun neither fences them nor swaps their data, even if the saved pre-restore data has been deleted.
+    """
     to = two_writes(east, "then", "now")
     code, output = east.play("restore_region", to=to, confirm="east")
     assert code == 0, output

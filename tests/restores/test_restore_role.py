@@ -50,7 +50,7 @@ def test_a_restored_node_votes_only_after_repair(restores):
 
 @pytest.mark.long
 def test_an_emptied_node_is_refilled_from_its_peers_and_undo_restores_its_data(restores):
-    """Restores to `nothing`, then undoes that. The saved data must also be repaired before the node votes."""
+    """Empties the node with restore_to=nothing, then undoes that. After the undo, the node needs another repair before it votes."""
     app = restores.cluster.run("serve")
     assert app.write("before", "1").status == 200
     code, output = restores.play("find", "others", "make", "swap", restore_to="nothing", restore_run="first")
@@ -80,8 +80,8 @@ def test_an_emptied_node_is_refilled_from_its_peers_and_undo_restores_its_data(r
 def test_an_interrupted_swap_is_resumed(restores):
     restores.backups.collect()
     restores.stop()
-    restores.own.rename(restores.data / "db_g1.before-first")  # between the two renames
-    restores.own.mkdir()  # Docker recreates it when the container starts
+    restores.own.rename(restores.data / "db_g1.before-first")  # simulate an interruption between the swap's two renames
+    restores.own.mkdir()  # Docker recreates the data directory when the container starts
     code, output = restores.play("find", "make", "swap", restore_run="first")
     assert code == 0, output
     assert restores.kept() == ["db_g1.before-first"] and restores.state() == "recovering"
@@ -109,7 +109,7 @@ def test_check_mode_changes_nothing(restores):
     assert restores.tree() == before and restores.state() == "member"
 
 
-def test_a_time_after_the_newest_backup_takes_a_fresh_one_first(restores):
+def test_a_restore_to_a_time_after_the_newest_backup_takes_a_fresh_backup_first(restores):
     client, store = restores.node.client(), restores.store / "db_g1/sets"
     restores.backups.collect()
     client.set("cp:k", "wanted")
@@ -163,7 +163,7 @@ def test_a_restore_from_the_repository_uploads_a_fresh_backup_first(restores, sy
 
 
 def test_a_drill_refreshes_only_outdated_backups(tmp_path):
-    """A refresh runs on the backup's host. A recent backup must not need its host, which may be gone."""
+    """A refresh takes a new backup on the node's host. That host may be gone, so it must not be needed if the backup is recent."""
     write_program(tmp_path / "systemctl", f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
     backups = [
         {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
@@ -179,7 +179,7 @@ def test_a_drill_refreshes_only_outdated_backups(tmp_path):
 
 
 def test_impossible_restores_are_refused_before_any_change(restores):
-    """Control: the last line succeeds without a fault."""
+    """Control: the final run, which has no fault, succeeds."""
     before = restores.tree()
     refused = restores.play("find")[1]
     assert (
@@ -226,7 +226,7 @@ def test_the_other_regions_fence_epoch_does_not_block_a_restore(restores):
 
 
 def test_a_backup_of_an_older_region_epoch_is_refused(restores):
-    """Its data would not be merged. The control is test_a_restored_node_votes_only_after_repair."""
+    """Repair would not merge data from an older epoch. The control is test_a_restored_node_votes_only_after_repair."""
     restores.backups.collect()
     for node in restores.cluster.nodes.values():
         node.client().hset("holdfast:guard", "region_epoch", 3)

@@ -60,7 +60,10 @@ class Zone:
 
 
 class LoopbackSite:
-    """A site for `Steps`. `world` is `Regions` for switchover tests, or `RestoredRegion` for restore tests."""
+    """A local deployment for the tests in tfstate_steps.py.
+
+    `world` is `Regions` for switchover tests, or `RestoredRegion` for restore tests.
+    """
 
     token = cluster.TOKENS["boss"]
 
@@ -120,7 +123,7 @@ def one_region(tmp_path_factory):
         world = RestoredRegion(place := tmp_path_factory.mktemp("one"))
         cleanup.callback(world.stop)
         for app in world.region.apps:
-            app.stop()  # they run on data format 1
+            app.stop()  # these instances use data format 1, and the state backend needs format 2
         world.ap = world.region.run("serve", "ap", DATA_FORMAT="2")
         for name in NAMES:
             world.region.run("replicate", "ap", name, DATA_FORMAT="2")  # builds the key index
@@ -164,7 +167,7 @@ def example(number: int, site: LoopbackSite):
     return yaml.safe_load(manual("yaml")[number].replace(MANUAL_URL, site.url).replace("ca.pem", site.ca_file).replace("TOKEN", site.token))
 
 
-def test_traefik_follows_a_key(site, tmp_path):
+def test_traefik_reloads_its_configuration_when_the_key_changes(site, tmp_path):
     port, log = cluster.free_port(), tmp_path / "traefik.log"
     static = {"entryPoints": {"web": {"address": f"127.0.0.1:{port}"}}, "ping": {"manualRouting": True, "entryPoint": "web"}}
     static["global"] = {"checkNewVersion": False, "sendAnonymousUsage": False}

@@ -21,7 +21,10 @@ def tasks(file, first, count=2):
 
 
 def run(place, listed, verbosity="-vvv", **variables):
-    """`docker exec ... NODE redis-cli ...` reaches the Redis in `variables['port']`."""
+    """Run the tasks, assert that no password is printed, and return (exit code, output).
+
+    The fake `docker exec` runs redis-cli against `variables['port']`.
+    """
     write_program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
     write_program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
     done = run_play(place, {"vars": variables, "tasks": listed}, verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}")

@@ -66,10 +66,10 @@ def test_hosts_receive_timestamps_in_the_format_that_every_release_parses(tmp_pa
 @pytest.mark.parametrize(
     "runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)]
 )
-def test_the_command_in_the_header_runs(tmp_path, runbook):
+def test_the_example_command_in_the_runbooks_header_works(tmp_path, runbook):
     [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", (ROOT / f"runbooks/{runbook}.yml").read_text())
     own = tuple(
         name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name != "accept_unfenced"
-    )  # the stage's hosts do not accept SSH
+    )  # keep accept_unfenced: the stub hosts do not accept SSH, so they cannot be fenced
     done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)
     assert done.code == 0 and done.called, done.output

@@ -61,7 +61,7 @@ def failover(tmp_path, regions, ssh):
 
 
 @pytest.mark.long
-def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_failover(regions, failover):
+def test_the_suggested_option_completes_a_failover_with_a_long_dead_primary(regions, failover):
     west, east, reason = regions.west, regions.east, "-h says $HOME is full"
     assert west.run("serve", "cp").write("k", "acknowledged").status == 200
     for name, node in west.nodes.items():
@@ -150,13 +150,13 @@ def no_route():
         yield {"drill_edge_addresses": ["127.0.0.2"], "drill_edge_port": edge.getsockname()[1], "drill_resolvers": ["127.0.0.1"]}
 
 
-def test_without_a_route_a_rollout_is_refused(stage, credentials, no_route):
+def test_a_rollout_is_refused_without_a_route_to_the_edges(stage, credentials, no_route):
     refused = stage.run("deploy", **credentials, **no_route)
     assert refused.code == 2 and "127.0.0.2" in refused.output and "versions/look" not in called(refused), refused.output
 
 
 @pytest.mark.long
-def test_one_edge_that_refuses_the_connection_proves_the_route(stage, credentials, no_route):
+def test_a_refused_connection_counts_as_a_working_route_to_the_edges(stage, credentials, no_route):
     done = stage.run("deploy", **credentials, **no_route | {"drill_edge_addresses": ["127.0.0.2", "127.0.0.3"]})
     assert done.code == 0, done.output
 

@@ -92,7 +92,10 @@ class NameServers:
         shutil.copytree(ROOT / "roles/region", place / "roles/region")
 
     def run(self, **servers):
-        """Each host is (reachable by SSH, the DNS server that it queries). A server of None does not respond."""
+        """Run the play, and return (exit code, hosts that switched DNS, output).
+
+        Each argument is host=(reachable by SSH, the DNS server that it queries). A server of None does not respond.
+        """
         hosts = {}
         for name, (reached, server) in servers.items():
             observed = {"answers": server is not None, "server": server or "192.0.2.1"}
@@ -110,7 +113,8 @@ REACHABLE, UNREACHABLE = True, False
         ({"one": (REACHABLE, "192.0.2.1"), "two": (REACHABLE, "192.0.2.2")}, ["one", "two"]),
         ({"one": (REACHABLE, "192.0.2.1"), "two": (UNREACHABLE, None)}, ["one"]),
         ({"one": (REACHABLE, None), "two": (REACHABLE, "192.0.2.2")}, ["two"]),
-        ({"one": (REACHABLE, "192.0.2.1"), "two": (UNREACHABLE, "192.0.2.2")}, []),  # it would keep pointing clients at the lost region
+        # Name server two would keep pointing clients at the lost region.
+        ({"one": (REACHABLE, "192.0.2.1"), "two": (UNREACHABLE, "192.0.2.2")}, []),
         # A shared external primary, which the first host updates.
         ({"one": (REACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, ["one"]),
         ({"one": (UNREACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, []),

@@ -26,7 +26,8 @@ sys.path.append(str(ROOT / "app/tests/unit"))
 from statuses import AWAY, NAMES, copy, primary
 
 HOST = "a1.east.example.net"
-#: Placeholders that the manual may use. Alerts and `holdfast health` may use only the one for an operator's decision.
+#: Sample values for the placeholders allowed in the docs. Alerts and `holdfast health` may use only the one in DECISION, which stands for a
+#: region that the operator must choose.
 PLACEHOLDERS = {"<region>": "west", "<host>": HOST, "<zone>": "a"}
 DECISION = {"<that region>": "west"}
 #: Scenario -> region -> (hosts are up, region is active).
@@ -82,7 +83,7 @@ def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
         cases = [{"alertname": one["alert"], "eval_time": "1m"} for one in alerts]
         tests.append({"input_series": inputs, "external_url": "https://m1:9090", "alert_rule_test": cases})
     (inventory.parent / "test.yml").write_text(yaml.safe_dump({"rule_files": ["firing.yml"], "tests": tests}))
-    # promtool prints the alerts that a test did not expect, and these expect none.
+    # The test cases expect no alerts, so promtool prints every firing alert with its rendered annotations.
     shown = run_tool("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
     rendered = {}
     for pair in re.findall(r"Labels:(.*)\n\s*Annotations:(.*)", shown):
@@ -124,7 +125,7 @@ def from_health() -> set[str]:
 
 
 def from_pages(deployment: Deployment) -> set[str]:
-    """The commands on the on-call and alert pages. A runbook's name without arguments is only a reference."""
+    """Return the commands on the on-call and alert pages. A runbook mentioned without arguments does not count as a command."""
     pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
     text = "\n".join(page.read_text() for page in pages)
     for pattern, folder in ((r"run (\w+)", "runbooks"), (r"(?!upkeep)(\w+)", "playbooks")):
@@ -197,7 +198,7 @@ def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations
 
 
 @pytest.mark.parametrize("alert", ["CertificateEnds", "CertificateEndsThisWeek"])
-def test_an_operator_supplied_certificate_is_replaced_and_not_rotated(annotations, alert):
+def test_expiry_alerts_do_not_suggest_rotation_for_an_operator_supplied_certificate(annotations, alert):
     private, given = (annotations["other serves", alert, kind]["first"] for kind in ("", "given"))
     assert "rotate_certificates.yml" in private and "rotate_certificates.yml" not in given
     assert given.endswith("--tags edge")

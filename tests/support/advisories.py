@@ -8,14 +8,14 @@ from pathlib import Path
 
 
 def install_scanner(place: Path) -> str:
-    """A pinned version, because the database's layout differs between versions."""
+    """Install osv-scanner and return its path. The version is pinned, because the database's layout differs between versions."""
     assert shutil.which("micromamba"), "put micromamba on PATH: it installs osv-scanner"
     subprocess.run(["micromamba", "create", "-yq", "--prefix", place / "osv", "--channel", "conda-forge", "osv-scanner=2.2.2"], check=True)
     return str(place / "osv/bin/osv-scanner")
 
 
 def write_database(place: Path, fixed_in: dict[str, str | None]) -> str:
-    """Each package gets the advisory TEST-<package>, alias CVE-<package>."""
+    """Write an offline OSV database in which each package has the advisory TEST-<package>, with the alias CVE-<package>."""
     (place / "osv-scanner/PyPI").mkdir(parents=True, exist_ok=True)
     with zipfile.ZipFile(place / "osv-scanner/PyPI/all.zip", "w") as archive:
         for name, fixed in fixed_in.items():

@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 class Webhook(BaseHTTPRequestHandler):
     def do_POST(self):
-        """A path that starts with a number is answered with that status, and echoed."""
+        """Record the request. If the path starts with a number, respond with that status and echo the path."""
         self.server.received.append((self.path, json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
         status = self.path.split("/")[1]
         self.send_response(int(status) if status.isdigit() else 200)
@@ -49,7 +49,7 @@ class Sink:
             server.server_close()
 
     def wait_for(self, path, containing, seconds=20, count=1):
-        """Return the last of the first `count` messages to `path` that contain the text."""
+        """Wait until `count` messages to `path` contain the text `containing`, and return the last of those."""
         deadline = time.monotonic() + seconds
         while len(found := [body for at, body in list(self.received) if at == path and containing in str(body)]) < count:
             assert time.monotonic() < deadline, f"nothing with {containing} at {path}: {self.received}"

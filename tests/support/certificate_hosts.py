@@ -123,9 +123,9 @@ class Host:
             text, ports = template.render(EDGE | variables, inventory_hostname=self.name), {}
             if name == "haproxy.cfg":
                 text, ports = on_loopback(text.replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
-                text = text.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy allows 97 characters
+                text = text.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy limits socket paths to 97 characters
             (directory / name).write_text(text.replace("/etc/haproxy", str(directory)))
-        # HAProxy reloads by executing its own name, which must therefore be the wrapper's.
+        # HAProxy reloads by executing argv[0], so argv[0] must be the wrapper script.
         wrapper = re.sub(r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text())
         write_program(self.root / "bin/haproxy", wrapper)
         self.start("edge", self.root / "bin/haproxy", "-W", "-db", "-f", directory / "haproxy.cfg", port=ports[5001])

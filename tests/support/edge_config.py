@@ -18,6 +18,6 @@ def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free
     for address, replacement in addresses.items():
         assert f" {address}" in config, f"haproxy.cfg does not use {address}"
         config = config.replace(f" {address}", f" {replacement}")
-    # Abstract sockets are shared by the whole network namespace.
+    # Give abstract sockets a unique prefix, because the whole network namespace shares their names.
     config = config.replace("abns@", f"abns@{min(ports.values())}-")
     return re.sub(r"/(etc|run)/haproxy\b", str(directory), config), ports

@@ -102,7 +102,8 @@ def playbook(
     env |= {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_PIPELINING": "1", "ANSIBLE_PYTHON_INTERPRETER": python(), "ANSIBLE_STRATEGY": "linear"} | more
     command = [str(program), *map(str, arguments)]
     settings = {name: value for name, value in env.items() if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"}
-    config_directory = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"  # tests/ has no ansible.cfg either
+    # All directories without an ansible.cfg share the servers started in tests/, which has none either.
+    config_directory = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"
     free = idle_servers[json.dumps([str(config_directory), settings], sort_keys=True)]
     server = (
         free.pop()

@@ -104,7 +104,7 @@ sys.exit(code if code >= 0 else 128 - code)
 """
 
 
-#: Passes the password file as an option, because a preloaded Ansible does not read the environment again.
+#: A wrapper for ansible-vault. It passes the password file as an option, because a preloaded Ansible does not reread the environment.
 VAULT = """#!{python} -SE
 import os, sys
 password = os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE")
@@ -183,7 +183,7 @@ class Started:
 
     def send_signal(self, number: int) -> None:
         if self.poll() is None:
-            with contextlib.suppress(ProcessLookupError):  # it has exited, and its exit code is still on the way
+            with contextlib.suppress(ProcessLookupError):  # the process may have exited before the server reported its exit code
                 os.kill(self.pid, number)
 
     def terminate(self) -> None:

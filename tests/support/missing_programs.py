@@ -17,12 +17,12 @@ ROOT = Path(__file__).resolve().parents[2]
 REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
 #: Debian's packages that bin/test unpacks.
 UNPACKED = ROOT / ".venv/debian"
-#: An explicit list, so that a typo or a missing script of our own still fails the test.
+#: Programs whose absence skips a test. They are listed explicitly, so that a typo or a missing Holdfast script still fails it.
 PROGRAMS = set(
     "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps redis-check-aof redis-cli "
     "redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare".split()
 )
-#: Test directories and files, and what they require.
+#: Test directory or file -> the programs that it starts indirectly, through a script or playbook.
 INDIRECT: dict[str, tuple[str | Path, ...]] = {
     "tests/repositories": ("restic",),
     "tests/restores": ("redis-server", "restic"),
@@ -47,7 +47,7 @@ def unavailable(reason: str) -> NoReturn:
 
 
 def pytest_configure() -> None:
-    os.environ["HOLDFAST_CONTROL"] = "native"  # the commands under test run where pytest does
+    os.environ["HOLDFAST_CONTROL"] = "native"  # keep the commands under test from moving into the control container
     os.environ["PATH"] = f"{ROOT}/.venv/bin:{os.environ.get('PATH', os.defpath)}"
 
 

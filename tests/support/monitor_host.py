@@ -19,7 +19,7 @@ ROLE = ROOT / "roles/monitoring"
 LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 #: Variables that every entry point of the role requires.
 REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
-#: Behaves like Debian's unit: reload sends SIGHUP, and a daemon that dies from it is not restarted.
+#: A fake systemctl that mimics Debian's Alertmanager unit: reload sends SIGHUP, and a daemon that dies from it is not restarted.
 SYSTEMCTL = """#!/bin/sh
 cd {place}
 running() {{ [ -e pid ] && grep -qs '^State:.[^Z]' /proc/$(cat pid)/status; }}
@@ -34,7 +34,10 @@ esac
 
 
 def install(place: Path) -> str:
-    """Return a PATH with the programs of a monitor. Debian's builds read their default templates from /usr/share."""
+    """Write wrappers and stubs for a monitor's programs, and return a PATH that includes them.
+
+    The wrappers mount the package's files on /usr/share, where Debian's builds look for their default templates.
+    """
     require("unshare", PACKAGE)
     (place / "bin").mkdir()
     user = [] if os.geteuid() == 0 else ["--map-root-user"]

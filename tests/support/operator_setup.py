@@ -34,7 +34,10 @@ VAULT_PASSWORD = "typed at a prompt"
 
 
 class FailingRunbook:
-    """`root` is a checkout or the installed package; `variables` go into the inventory."""
+    """A runbook that fails after a change, and its inventory.
+
+    `root` is a checkout or the installed package; `variables` go into the inventory.
+    """
 
     def __init__(self, place: Path, root: Path = ROOT, **variables: object) -> None:
         self.place, self.root, self.file = place, root, place / "runbooks/fail.yml"

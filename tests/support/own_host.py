@@ -71,7 +71,7 @@ class OwnHost:
 
     def serve_ssh(self, *arguments: str | Path, known: Path) -> subprocess.Popen[str]:
         """Start sshd on port 2222 and wait until it listens. The user `backup` can log in with the public key in ``known``."""
-        assert self.run("cp", known, "/run/known").returncode == 0  # readable by that user
+        assert self.run("cp", known, "/run/known").returncode == 0  # copy the key to where the user `backup` can read it
         options = ["-oPort=2222", "-oPidFile=none", "-oStrictModes=no", "-oAuthorizedKeysFile=/run/known"]
         server = self.start(str(shutil.which("sshd", path=PATH)), "-D", "-e", *arguments, *options)
         while self.run("sh", "-c", "ss -Hltn sport = :2222 | grep -q .").returncode != 0:

@@ -16,7 +16,7 @@ from local_servers import free_port
 from plays import run_play
 from programs import write_program
 
-#: Logs the container's name, then runs the command locally with a redis-cli that connects to that node.
+#: A fake `docker exec`: logs the container's name, then runs the command locally with a redis-cli that connects to that node.
 DOCKER = """#!/bin/sh
 echo "$2" >> {place}/asked
 PATH={place}/$2:$PATH
@@ -58,7 +58,7 @@ def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Red
 
 @contextlib.contextmanager
 def running_node(place: Path, *options: str) -> Iterator[redis.Redis]:
-    """The client of a `node` that is killed when the block ends."""
+    """Start Redis and yield a client. Redis is killed when the block ends."""
     process, client = node(place, *options)
     try:
         yield client

@@ -190,7 +190,7 @@ class Run:
         return list(dict.fromkeys(host for number, _, host in self.called if number == play))
 
     def first_call(self, play: int) -> tuple[str, str]:
-        """Return a `broken` value that fails the play's first call on its last host, and that host."""
+        """Return (call, host) for the play's first role call on its last host. Pass `call` as `broken` to make it fail."""
         first = next(entry for number, entry, _ in self.called if number == play)
         host = [host for number, entry, host in self.called if (number, entry) == (play, first)][-1]
         return f"{self.begin[play]}|{first}|{host}", host
@@ -274,7 +274,8 @@ class Stage:
             known = {"region": region, "region_other": "west" if region == "east" else "east", "ansible_connection": "local"}
             known["__restore_region_side"] = "restored" if region == "east" else "standing_by"
             known["__redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
-            # These hosts are this machine. Only a host variable overrides the system paths in the runbooks' group_vars.
+            # All hosts run on this machine, so keep their files out of its system paths. Only a host variable can override the paths in the
+            # runbooks' group_vars.
             known |= {"evidence_records_directory": f"{place}/records", "evidence_metrics_directory": f"{place}/metrics"}
             return known | {"ansible_host": "127.0.0.1", "ansible_port": 1}
 
@@ -318,7 +319,7 @@ class Stage:
 
     def runs(self, runbook: str, each: list[dict[str, Any]]) -> list[Run]:
         """Run the runbook once per set of arguments, two runs at a time."""
-        self._file(runbook)  # once, before the threads would race to copy it
+        self._file(runbook)  # create the runbook's copy first, so that the threads do not race to create it
         with concurrent.futures.ThreadPoolExecutor(CONCURRENT_RUNS) as pool:
             return list(pool.map(lambda more: self.run(runbook, **more), each))
 

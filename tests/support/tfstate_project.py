@@ -1,4 +1,4 @@
-"""Runs the real OpenTofu or Terraform with the configuration in docs/tfstate.md, and the proxies that tests put in its way."""
+"""Runs the real OpenTofu or Terraform as configured in docs/tfstate.md, and provides test proxies between it and the edge."""
 
 import contextlib
 import os
@@ -19,7 +19,7 @@ from requests.adapters import HTTPAdapter, Retry
 
 NAME = "cp.holdfast.test"
 URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"
-#: Only the built-in provider. An apply waits, holding the lock, while the file hold-<release> exists.
+#: Test resources that need only the built-in provider. An apply waits, holding the lock, while the file hold-<release> exists.
 RESOURCES = """
 variable "release" { type = number }
 resource "terraform_data" "server" {
@@ -59,7 +59,7 @@ def proxy(handler, **attributes):
 
 
 class Tunnel(BaseHTTPRequestHandler):
-    """Stands in for a resolver that knows NAME, and connects to nothing else. TLS ends at the edge."""
+    """A CONNECT proxy that replaces DNS: it tunnels requests for NAME to an edge, and refuses all others. TLS ends at the edge."""
 
     def do_CONNECT(self) -> None:
         assert f"https://{self.path}" == URL, self.path
@@ -73,7 +73,7 @@ class Tunnel(BaseHTTPRequestHandler):
 
 
 class Lossy(BaseHTTPRequestHandler):
-    """Forwards every request, and drops the first successful reply to each method."""
+    """A proxy that forwards every request, but drops the first successful response for each HTTP method."""
 
     def forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -89,7 +89,7 @@ class Lossy(BaseHTTPRequestHandler):
 
 
 class Project:
-    """A working directory with a key of its own."""
+    """An OpenTofu or Terraform working directory, whose state is stored under a unique key."""
 
     def __init__(self, program: str, directory: Path, site, tunnel) -> None:
         self.program, self.directory, self.site, self.tunnel = program, directory, site, tunnel
@@ -109,7 +109,7 @@ class Project:
         return ["sh", "-c", manual("sh")[0] + 'exec "$@"', "sh", self.program, *words]
 
     def run(self, *words: str) -> subprocess.CompletedProcess:
-        """Answers a prompt with yes."""
+        """Run an OpenTofu or Terraform command, and answer its prompt with yes."""
         return subprocess.run(self.command(*words), input="yes\n", capture_output=True, timeout=300, **self.options)
 
     def apply(self, release: int) -> subprocess.CompletedProcess:
@@ -119,12 +119,12 @@ class Project:
         return (self.directory / f"started-{release}").exists()
 
     def assert_no_changes(self, release: int) -> None:
-        """A plan takes the lock, so this also shows that none was left behind."""
+        """Assert that a plan shows no changes. A plan takes the state lock, so this also shows that no lock was left behind."""
         succeeded(self.run("plan", "-detailed-exitcode", f"-var=release={release}"))
 
     @contextlib.contextmanager
     def paused_apply(self, release: int):
-        """Yields once the apply is changing a resource. The function that it yields resumes the apply and returns its result."""
+        """Start an apply and pause it while it changes a resource. Yields a function that resumes the apply and returns its result."""
         hold, log = self.directory / f"hold-{release}", self.directory / f"apply-{release}.log"
         hold.touch()
         command = self.command("apply", "-auto-approve", f"-var=release={release}")

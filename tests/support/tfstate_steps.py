@@ -43,7 +43,7 @@ class Steps:
         succeeded(new_project.apply(1))
         return new_project
 
-    def test_migrate_and_apply(self, new_project):
+    def test_local_state_can_be_migrated_and_then_applied(self, new_project):
         project = new_project
         succeeded(project.apply(1))
         project.init("-migrate-state")
@@ -54,14 +54,14 @@ class Steps:
         succeeded(project.apply(2))
         project.assert_no_changes(2)
 
-    def test_concurrent_apply(self, project):
+    def test_the_state_lock_blocks_a_concurrent_apply(self, project):
         with project.paused_apply(2) as finish:
             failed(project.apply(3), r"ID=[0-9a-f-]{36}")
             assert not project.started(3)
             succeeded(finish())
         project.assert_no_changes(2)
 
-    def test_lost_replies(self, project):
+    def test_an_apply_succeeds_despite_lost_responses(self, project):
         with proxy(Lossy, project=project, lost=set()) as lossy:
             project.init(url=lossy.url)
             lossy.lost.clear()
@@ -70,7 +70,7 @@ class Steps:
         project.init()
         project.assert_no_changes(2)
 
-    def test_force_unlock(self, project):
+    def test_force_unlock_stops_the_former_lock_holder_from_saving_its_state(self, project):
         with project.paused_apply(2) as finish:
             succeeded(project.run("force-unlock", failed(project.apply(3), r"ID=([0-9a-f-]{36})")[1]))
             succeeded(project.apply(3))
@@ -78,9 +78,10 @@ class Steps:
         assert (project.directory / "errored.tfstate").exists()
         project.assert_no_changes(3)
 
-    def test_10_mb(self, new_project):
+    def test_a_10_mb_state_can_be_stored_and_edited(self, new_project):
         project = new_project
-        state = typical(7_000_000 if Path(project.program).name == "terraform" else 11_000_000)  # Terraform indents it
+        # Smaller for Terraform, which enlarges the state by indenting it.
+        state = typical(7_000_000 if Path(project.program).name == "terraform" else 11_000_000)
         (project.directory / "large.json").write_bytes(state)
         project.init()
         succeeded(project.run("state", "push", "large.json"))
@@ -88,7 +89,7 @@ class Steps:
         succeeded(project.run("state", "rm", "{type}.{name}".format_map(json.loads(state)["resources"][0])))
         assert len(succeeded(project.run("state", "list")).stdout.split()) == len(json.loads(state)["resources"]) - 1
 
-    def test_bad_input(self, project):
+    def test_invalid_requests_are_rejected(self, project):
         state = project.request("GET").content
         for status, method, options in (
             (401, "POST", {"data": state, "auth": ("any", "wrong")}),
@@ -108,7 +109,7 @@ class Steps:
         failed(project.apply(2), r"\b400\b")
         assert not project.started(2)
 
-    def test_restore(self, project, site):
+    def test_restore_key_restores_an_earlier_state_only_while_it_is_unlocked(self, project, site):
         project.request("LOCK", json={"ID": "yesterday"}).raise_for_status()
         yesterday, state = site.backed_up_time(), project.request("GET").content
         succeeded(project.run("force-unlock", "yesterday"))

@@ -24,7 +24,8 @@ from runs import ROOT
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"
 NAMES = [f"cp.{DOMAIN}", f"ap.{DOMAIN}"]
-#: The resolver knows only the second name server, so every challenge must follow the delegation to the first. It has a local root zone.
+#: BIND's configuration as the CA's resolver, with a local root zone. It knows only the second name server, so every challenge must follow
+#: the delegation to the first.
 RESOLVER = """
 options {{ directory "{place}"; pid-file none; session-keyfile none; listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }};
   port {port}; dnssec-validation no; max-cache-ttl 0; max-ncache-ttl 0; }};
@@ -36,7 +37,7 @@ ROOT_ZONE = f"$TTL 1\n. SOA ns. root. 1 1 1 1 1\n. NS ns.\nns. A 127.0.0.1\n{DOM
 
 
 class Setup(Fleet):
-    """a1 orders, b1 is the second name server, and c1 has the edge."""
+    """Three hosts: a1 is the first name server and orders certificates, b1 is the second name server, and c1 runs the edge."""
 
     def start(self) -> None:
         self.dns_port, self.authority = free_port(), Authority("ACME server")
@@ -105,7 +106,7 @@ class Setup(Fleet):
         return None
 
     def delivered(self) -> x509.Certificate:
-        """The last ordered certificate, once the edge presents it."""
+        """Run renewal on the edge's host, wait until the edge presents the last ordered certificate, and return that certificate."""
         ordered = x509.load_pem_x509_certificate(self.chain.read_bytes())
         assert self.hosts[2].renew() == set()
         until(lambda: all(self.served(name) == ordered for name in NAMES), self.hosts[2].root / "edge.log")
@@ -126,7 +127,7 @@ def acme(tmp_path_factory):
         yield setup
 
 
-def test_the_first_order_reaches_the_edge(acme):
+def test_the_edge_serves_the_first_ordered_certificate(acme):
     a1, _, c1 = acme.hosts
     assert c1.renew() == {"public"} and acme.served(NAMES[0]) is None
     assert acme.served(NAMES[0], "ca.pem") == c1.certificate(), "until then, clients of the private CA are served"
@@ -243,7 +244,7 @@ def test_the_timer_backs_off_only_while_there_is_a_certificate(acme, monkeypatch
     succeeded(acme.order())
 
 
-def test_a_new_key_takes_effect_with_its_certificate(acme):
+def test_a_new_key_is_used_only_once_its_certificate_is_issued(acme):
     before = acme.delivered()
     (acme.place / "acme.key").unlink()
     acme.deploy("acme/key", "acme/edge", "acme/main")

@@ -38,7 +38,7 @@ def test_health_receives_the_deployment_description(tmp_path):
 
 
 def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containers(tmp_path):
-    """A crash-looping container is briefly up between restarts."""
+    """Just-started containers are included because a crash-looping container is briefly up between restarts."""
     running = [
         "app_cp_1 Up About a minute (healthy)",
         "db_g1 Restarting (1) 9 seconds ago",

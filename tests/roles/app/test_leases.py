@@ -7,7 +7,7 @@ import pytest
 from programs import write_program
 from runs import ROOT
 
-#: Prints the image's label, or two lines with a node's failover switch and incarnation.
+#: A fake `docker`. It prints the image's label, or two lines for a node: its automatic failover setting and its incarnation.
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")"
 if [ "$1" = image ]; then cat label; else cat "$2"; fi

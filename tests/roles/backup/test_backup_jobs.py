@@ -107,7 +107,7 @@ def test_later_backups_skip_the_census_until_it_is_due(host, machine):
 
 
 def test_a_restored_or_resynced_node_gets_a_census_immediately(host, machine):
-    """Otherwise no drill could verify its newest backup until the next day. A failed census is retried."""
+    """Without a new key census, no drill could verify the node's newest backup until the next day. A failed census is retried."""
     assert host.main("db_g1") == 0
     new_chain = COLLECTED.replace('"1"', '"2"')
     machine.answer(("--census", 3, '{"why": "db_g1 does not answer"}'), ("collect", 0, new_chain))
@@ -139,7 +139,7 @@ def test_an_unreachable_node_fails_the_run_but_earlier_backups_are_uploaded(host
 
 
 @pytest.mark.parametrize("failure", [(137, ""), (1, "Error response from daemon: No such container: backup_db_g1")])
-def test_a_backup_outlasts_the_replacement_of_its_container(host, machine, monkeypatch, failure):
+def test_a_backup_is_retried_while_its_container_is_being_replaced(host, machine, monkeypatch, failure):
     monkeypatch.setattr(host, "REPLACEMENT_SECONDS", 0)
     machine.answer(("collect", *failure))
     assert host.main("db_g1") == 1, "a container that does not come back fails the run"
@@ -161,7 +161,7 @@ def test_an_upload_with_an_unreadable_file_fails_the_run(host, machine):
     assert host.main("db_g1") == 1
 
 
-# The operations host.
+# Tests of holdfast-backup-keep, which runs on the operations host.
 
 
 @pytest.fixture
@@ -203,7 +203,7 @@ def test_a_drill_picks_a_snapshot_that_covers_the_requested_time(keep):
         return str(keep.choose(snapshots, timestamp, now, 30)["id"])
 
     assert keep.choose(snapshots, "newest", now, 30)["id"] == "5"
-    # The first snapshot after the requested time may have been collected before it, so the drill takes the next one.
+    # The first snapshot uploaded after the requested time may hold data from before that time, so the drill takes the next one.
     assert [taken(55), taken(45), taken(10)] == ["40", "5", "5"]
     with pytest.raises(keep.Failed, match="after the newest backup"):
         taken(4)
@@ -261,7 +261,7 @@ def drill(keep: ModuleType, machine: Machine, code: int) -> int:
     return int(keep.main(["drill", "a1", "db_g1", "newest"]))
 
 
-def test_a_drill_restores_without_a_network_and_leaves_nothing(keep, machine, monkeypatch):
+def test_a_drill_restores_without_a_network_and_removes_its_scratch_files(keep, machine, monkeypatch):
     ran = keep.run
     monkeypatch.setattr(keep, "run", lambda command, *more, **options: "" if command[0] == "chown" else ran(command, *more, **options))
     assert drill(keep, machine, 0) == 0

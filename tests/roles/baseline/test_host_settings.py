@@ -71,8 +71,8 @@ def keys(host):
 
 
 def test_an_admin_with_many_keys_logs_in_even_after_failed_attempts(host, keys):
-    """Uses the installed sshd. Older releases have neither source penalties nor the option that exempts from them."""
-    # Without systemd; test_ssh_access.py covers the restart and the rollback.
+    """Uses the installed sshd, which may be too old to have PerSourcePenalties and PerSourcePenaltyExemptList."""
+    # The sandbox has no systemd, so stub systemctl. test_ssh_access.py covers the restart and the rollback.
     (host.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
     (host.etc / "ssh/sshd_config").write_text("Include /etc/ssh/sshd_config.d/10-holdfast.conf\n")
     assert host.run("sh", "-c", "mount -t tmpfs tmpfs /usr/local/sbin && ln -s /bin/true /usr/local/sbin/systemctl").returncode == 0
@@ -117,7 +117,10 @@ def test_configured_time_servers_replace_debians_pool(host):
 
 
 def assert_leases_tolerate_slewing(host):
-    """Worst case: the lease holder's clock is slowed and its successor's sped up, both at chrony's maximum slew rate."""
+    """Assert that a lease expires before its successor stops waiting.
+
+    In the worst case, the holder's clock is slowed and the successor's is sped up, both at chrony's maximum slew rate.
+    """
     *_, ppm = 83333.333, *re.findall(r"(?m)^maxslewrate (.+)", succeeded(host.run("chronyd", "-p")).stdout)
     rate = float(ppm) / 1e6
     assert LEASE_SEC / (1 - rate) < WAIT_SEC / (1 + rate)

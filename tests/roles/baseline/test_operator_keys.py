@@ -52,7 +52,7 @@ def admitted(lines):
 
 
 @pytest.mark.parametrize("reboot_first", [False, True])
-def test_googles_agent_neither_restores_a_leaver_nor_removes_a_colleague(reboot_first):
+def test_googles_agent_neither_restores_a_revoked_key_nor_removes_a_current_one(reboot_first):
     lines = deploy(google_agent([], ANNA), {ANNA: "anna", BEN: "ben"})
     lines = google_agent(lines, ANNA) if reboot_first else lines
     for _ in range(2):
@@ -67,7 +67,7 @@ def test_googles_agent_neither_restores_a_leaver_nor_removes_a_colleague(reboot_
     [[MARKER, f"{BEN} admin"], [MARKER, f"{BEN} holdfast:ben"], [MARKER, "", f"{BEN} holdfast:ben"], [MARKER]],
     ids=["from the metadata", "below a stray marker", "and an empty line", "a stray marker at the end"],
 )
-def test_an_operators_key_does_not_depend_on_the_metadata(lines):
+def test_an_operators_key_works_even_if_it_is_not_in_the_instance_metadata(lines):
     assert admitted(google_agent(deploy(lines, {BEN: "ben"}), PROVIDER)) == {BEN}
 
 
@@ -76,7 +76,7 @@ def test_a_revoked_key_that_returns_later_is_removed_again():
     assert admitted(deploy(lines, {BEN: "ben"})) == {BEN} and authorized.returning(lines, {BEN: "ben"}) == ["anna"]
 
 
-def test_an_operator_may_have_several_keys_from_any_editor(tmp_path):
+def test_an_operators_key_file_may_have_several_keys_a_bom_and_crlf(tmp_path):
     (tmp_path / "anna.pub").write_text(f"\ufeff{ANNA} laptop\r\n\r\n# desktop\r\n{BEN}")
     (tmp_path / "README.md").write_text("Ask on-call.\n")
     assert keys.operator_keys(str(tmp_path)) == {ANNA: "anna", BEN: "anna"} and keys.operator_keys(f"{tmp_path}/none") == {}

@@ -14,7 +14,7 @@ from runs import ROOT
 
 DROP_IN = "ssh/sshd_config.d/10-holdfast.conf"
 CONSOLE_PASSWORD = "root:$6$salt$hash"
-#: There is no systemd here. This restarts sshd and tracks the rollback timer, which the tests fire themselves.
+#: A fake systemctl. It restarts sshd and records whether the rollback timer is running; the tests trigger the rollback themselves.
 SYSTEMCTL = """#!/bin/sh
 case "$*" in
     "restart ssh")
@@ -39,7 +39,7 @@ class Server(OwnHost):
         write_program(self.etc / "own/systemctl", SYSTEMCTL)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SUDO_", "SSH_"))}
         self.env["PATH"] = f"/etc/own:{PATH}"
-        # Every test's host has the same address, so the default directory would reuse a connection to another test's.
+        # All test hosts have the same address, so with the default ControlPath directory SSH would reuse another test's connection.
         self.env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = "/run/ansible-control"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / "key"], check=True)
         for old in self.etc.glob("ssh/sshd_config.d/*"):
@@ -120,7 +120,10 @@ def test_a_run_as_another_user_disables_root_only_on_request(server):
 
 @pytest.mark.parametrize("strategy", ["mitogen_linear", pytest.param("linear", marks=pytest.mark.long)])
 def test_a_change_that_breaks_new_logins_is_rolled_back(server, strategy):
-    """Here the key is refused whenever the drop-in is active. Ansible's shared connection survives that, and must not count as a login."""
+    """sshd rejects the key while Holdfast's drop-in config is installed.
+
+    Ansible's existing connection survives that, so it must not count as a successful login.
+    """
     (server.etc / "ssh/sshd_config.d/50-provider.conf").write_text("AuthorizedKeysFile /run/keys\n")
     (server.etc / "own/systemctl").write_text(
         SYSTEMCTL.replace("case", f"rm -f /run/keys; [ -e /etc/{DROP_IN} ] || cp {server.place}/key.pub /run/keys\ncase", 1)
@@ -130,7 +133,7 @@ def test_a_change_that_breaks_new_logins_is_rolled_back(server, strategy):
     assert server.root_logs_in() and not (server.etc / DROP_IN).exists() and not server.timer_is_running()
 
 
-def test_the_timer_restores_the_last_confirmed_state(server):
+def test_a_rollback_restores_the_last_confirmed_ssh_configuration(server):
     assert server.change("apply", input="MaxAuthTries 9\n") == server.change("confirm") == 0
     for _interrupted_run in range(2):
         assert server.change("apply", "--lock-root", input="PermitRootLogin no\n") == 0
@@ -182,14 +185,14 @@ def test_behind_port_forwarding_the_firewall_uses_the_hosts_own_ssh_port(server)
     code, output = server.deploy("firewall/preflight", firewall_ssh_port=2201, **forwarded)
     assert code == 2 and "firewall_ssh_port: 2222" in output, output
 
-    # A failover runs without preflight.
+    # A failover skips preflight, so isolation must keep the real SSH port open even if firewall_ssh_port is wrong.
     (server.etc / "holdfast/firewall").mkdir(parents=True, exist_ok=True)
     code, output = server.deploy("firewall/isolate", firewall_ssh_port=2201, ansible_port=2201)
     assert code == 0 and "dport { 2201, 2222 }" in server.run("nft", "list", "table", "inet", "holdfast_isolation").stdout, output
 
 
 @pytest.mark.long
-def test_a_colleague_logs_in_from_the_inventory_and_cannot_remove_their_own_key(server):
+def test_an_operator_logs_in_with_a_key_from_the_inventory_and_cannot_remove_that_key(server):
     (operators := server.place / "operators").mkdir()
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", server.place / "second"], check=True)
     for name, key in (("anna", "key.pub"), ("ben", "second.pub")):

@@ -161,7 +161,7 @@ def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(tmp_path, monkey
     assert hint in refusal and bool(refusal) == bool(hint)
 
 
-def test_the_state_backend_needs_an_image_with_its_label(monkeypatch):
+def test_the_tfstate_backend_needs_an_image_with_the_tfstate_label(monkeypatch):
     module = load("data_format", "data_format_host")
     labels = dict(re.findall(r'(io\.holdfast\.\S+)="(.*)"', (ROOT / "app/Dockerfile").read_text()))
     monkeypatch.setattr(module, "docker", lambda *_: json.dumps(labels))

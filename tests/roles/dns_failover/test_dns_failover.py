@@ -68,7 +68,7 @@ def test_second_run_changes_nothing_and_keeps_the_region(server):
     assert server.calls() == ["reload-zones"]
 
 
-def test_dns_follows_health_from_a_switchover_until_the_next_move_even_across_a_deployment(server):
+def test_a_switchover_enables_health_based_dns_until_the_next_move_even_across_a_deployment(server):
     zone = "cp 3/1 DYNA multifo!@region@_cp"
     given = {"domain": "kv.example", "config": "", "zone": zone, "region": "", "epoch": 0, "moves": False, "known_region": ""}
     MODULE.serve(given | {"switchover": True}, False, lambda: "active")
@@ -143,7 +143,7 @@ def test_a_stopped_server_refuses_a_move_but_accepts_configuration(server):
 
 @pytest.mark.parametrize("cut_off_at", ["_beside_state", "reload"])
 def test_the_next_run_completes_an_interrupted_move(server, monkeypatch, cut_off_at):
-    """The machine dies after the first file, or after the last and before the reload."""
+    """Simulates a crash after the first file is replaced, or between the last file and the reload."""
 
     class Death(BaseException):
         pass

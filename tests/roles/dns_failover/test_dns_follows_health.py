@@ -1,4 +1,4 @@
-"""With a witness, the real gdnsd answers with the other region only while that region alone has a healthy edge."""
+"""With a witness, DNS points to the other region only while that region alone has a healthy edge. Uses the real gdnsd."""
 
 import subprocess
 from types import SimpleNamespace
@@ -18,7 +18,8 @@ WATCH = load_file("roles/dns_failover/files/dns-failover-watch")
 def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outage(tmp_path, monkeypatch):
     monkeypatch.setattr(WATCH, "STATES", tmp_path)
     port, templates = free_port(), jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-    templates.filters |= {"bool": bool, "selectattr": lambda edges, name, _test: [edge for edge in edges if name in edge]}  # as in Ansible
+    # Emulate the Ansible filters that the templates use.
+    templates.filters |= {"bool": bool, "selectattr": lambda edges, name, _test: [edge for edge in edges if name in edge]}
     given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
         "dns_failover_domain": "kv.test",
         "dns_failover_bind_address": f'"127.0.0.1:{port}"\n run_dir => {tmp_path}\n state_dir => {tmp_path}',

@@ -88,7 +88,7 @@ def test_a_stale_epoch_error_suggests_an_argument_that_works(servers):
     code, output = servers.move()
     assert code != 0 and "Epoch 2 is below 1000" in output, output
     assert "one region east, epoch 1000" in output and servers.state("one") == ("east", 1000), output
-    servers.set_state("two", "east", 1000)  # what playbooks/names.yml does
+    servers.set_state("two", "east", 1000)  # bring the second server up to date, as playbooks/names.yml would
     assert servers.move()[0] != 0, "and then the same runbook again is refused as before"
     [argument] = set(re.findall(r"the same runbook with -e (\w+=\d+)", output))
     assert servers.move("-e", argument)[0] == 0

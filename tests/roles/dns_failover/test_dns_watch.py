@@ -16,7 +16,10 @@ MODULE = load_file(FILE)
 
 
 def verdicts(checks: str) -> str:
-    """Return the state (Up, Down, ? unknown) after each check: 1 passed, 0 failed, s failed during a local stall, f fenced."""
+    """Return the edge's state after each check: U (up), D (down) or ? (unknown).
+
+    Each character of `checks` is a result: 1 (passed), 0 (failed), s (failed while the checker stalled) or f (fenced).
+    """
     judge, seen = MODULE.Judge(), ""
     for check in checks:
         judge.add(check == "1", check == "s", check == "f")
@@ -35,7 +38,7 @@ def verdicts(checks: str) -> str:
         ("0011", "DDDU"),
         ("00101", "DDDDD"),
         ("11sss11", "UUUUUUU"),  # the checker's own stall is not the edge's fault
-        ("1sssss", "UUUUUD"),  # unless it persists
+        ("1sssss", "UUUUUD"),  # but repeated failures count even during a stall
         ("sss0", "???D"),
     ],
 )
@@ -66,7 +69,7 @@ def certificate(tmp_path_factory) -> Path:
 
 
 class Edge:
-    """Responds to every request with ``answer``, or hangs if that is None."""
+    """A fake edge that responds to every request with ``answer``, or hangs if that is None."""
 
     def __init__(self) -> None:
         self.answer: bytes | None = self.of("a")
@@ -127,7 +130,7 @@ def test_an_edge_behind_the_same_nat_is_checked_at_its_private_address(certifica
     with_edge(certificate, scenario, address="127.0.0.2", via="127.0.0.1")
 
 
-def test_connections_are_kept_and_renewed(certificate):
+def test_health_checks_reuse_a_connection_and_reconnect_periodically(certificate):
     async def scenario(edge, target, _server):
         for _ in range(MODULE.CHECKS_PER_CONNECTION):
             assert await target.check() == ""

@@ -77,7 +77,7 @@ def test_an_existing_overlap_is_refused_only_for_required_addresses_without_conf
     ("existing", "more", "wanted", "changed"),
     [
         pytest.param(None, {}, OURS, True, marks=pytest.mark.long),
-        (OURS_REFORMATTED, {}, OURS, False),  # a change would restart the engine
+        (OURS_REFORMATTED, {}, OURS, False),  # rewriting an equivalent file would restart Docker needlessly
         (
             '{"default-address-pools": [{"base": "10.201.0.0/16", "size": 24}], "mtu": 1450, "log-driver": "journald"}',
             {"docker_engine_bip": "10.202.0.1/24"},

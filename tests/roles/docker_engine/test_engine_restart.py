@@ -14,7 +14,7 @@ PLAY = f"""
   handlers:
     - ansible.builtin.import_tasks: {ROOT}/roles/docker_engine/handlers/main.yml
 """
-#: Runs long enough that parallel calls would overlap.
+#: A stub for systemctl and sleep that logs its start and end. It runs long enough that parallel calls would overlap.
 PROGRAM = """#!/bin/sh
 [ "$1" != 0 ] || exit 0 # Ansible appends sleep 0 to its commands
 echo "begin" >> {place}/events

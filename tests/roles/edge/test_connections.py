@@ -29,7 +29,7 @@ VARIABLES = {
 
 
 class Service(BaseHTTPRequestHandler):
-    """/read/<status> answers with that status, /read/slow after `server.release`, and /read/broken not at all."""
+    """A fake service. /read/<status> returns that status, /read/slow waits for `server.release`, and /read/broken never responds."""
 
     def do_GET(self):
         key = self.path.rpartition("/")[2]
@@ -61,7 +61,7 @@ class Edge:
             return admin.makefile().read()
 
     def set_health(self, state, backend="cp_zone"):
-        """Has the effect of a health check, without the wait."""
+        """Set the instance's health in HAProxy directly, instead of waiting for a health check."""
         assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
 
     def connections(self):
@@ -189,7 +189,7 @@ def test_a_stream_in_flight_gets_its_response_before_the_connection_ends(edge):
         assert client.receive(client.send(503)) == [None]
 
 
-def test_a_connection_whose_requests_always_overlap_ends_too(edge):
+def test_an_unhealthy_edge_closes_an_http2_connection_that_is_never_idle(edge):
     client = Streams(edge)
     with client.socket:
         edge.set_health("down")
@@ -208,7 +208,7 @@ def test_only_the_name_servers_health_checks_keep_their_connection_to_a_standby(
     assert edge.connections() == before + connections
 
 
-def test_the_state_backend_gets_no_stray_404_and_no_idle_connection(edge):
+def test_tfstate_requests_close_their_connection_and_an_older_apps_404_becomes_400(edge):
     with requests.Session() as session:
         session.trust_env, session.verify = False, edge.ca_file
         before = edge.connections()

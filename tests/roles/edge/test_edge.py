@@ -34,7 +34,7 @@ DNS_HOLD_SECONDS = 30
 
 
 class Service(http.server.BaseHTTPRequestHandler):
-    """Passes health checks, but closes the connection instead of responding to a write."""
+    """A fake service that passes health checks, but closes the connection instead of responding to a write."""
 
     protocol_version = "HTTP/1.1"
 
@@ -134,7 +134,8 @@ def test_the_edge_serves_without_dockers_dns_and_reports_a_dropped_write_as_outc
     assert broken.status == 502 and json.loads(broken.read())["error"]["code"] == "outcome_unknown"
     assert edge.logged("POST")["status"] == 502
 
-    while time.monotonic() < gone + DNS_HOLD_SECONDS + 4:  # no event to wait for: the address must not expire
+    # Keep requesting beyond HAProxy's DNS hold time, to show that the backend's address does not expire.
+    while time.monotonic() < gone + DNS_HOLD_SECONDS + 4:
         assert edge.get(edge.client()).status == 200, edge.log.read_text()
         time.sleep(1)
 

@@ -35,10 +35,10 @@ FORGED = {"X-Forwarded-For": "127.9.9.9", "X-Holdfast-Forwarded-By": "b"}
 
 
 class Service(http.server.BaseHTTPRequestHandler):
-    """Answers with the client address that the service would rate-limit and audit."""
+    """A fake service that responds with the client address that the real one would rate-limit and audit."""
 
     def do_GET(self):
-        self.send_response(404 if self.path == "/health/zone" else 200)  # only the edge knows that path
+        self.send_response(404 if self.path == "/health/zone" else 200)  # the real service has no /health/zone; the edge must handle it
         self.end_headers()
         self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
 
@@ -103,7 +103,7 @@ def header(address):
     return f"PROXY TCP4 {address} 127.0.0.1 1234 5001\r\n".encode()
 
 
-def test_the_service_sees_the_load_balancers_client(stack):
+def test_the_service_sees_the_real_client_address_behind_a_load_balancer(stack):
     assert stack("balancer", CLIENT) == CLIENT
     assert stack("edge", BALANCER, header(CLIENT)) == CLIENT, "version 1"
 
@@ -114,7 +114,7 @@ def test_clients_and_hosts_still_connect_directly(stack):
 
 
 @pytest.mark.parametrize(("source", "first"), [(CLIENT, header("127.9.9.9")), (PEER, header("127.9.9.9")), (BALANCER, b"")])
-def test_the_header_is_required_from_listed_addresses_and_refused_from_others(stack, source, first):
+def test_the_proxy_header_is_required_from_load_balancers_and_refused_from_others(stack, source, first):
     with pytest.raises((ssl.SSLError, ConnectionError)):
         stack("edge", source, first)
 

@@ -1,4 +1,7 @@
-"""The edge listens on a passthrough load balancer's address, also while it is replaced. nftables is real; a script stands in for Docker."""
+"""The edge listens on a passthrough load balancer's address, even while the edge container is being replaced.
+
+nftables is real; a script stands in for Docker.
+"""
 
 import contextlib
 import re

@@ -19,7 +19,7 @@ SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds", "window": "loss_window_sec
 
 
 def text(**of):
-    """What `holdfast evidence metrics` prints, for runbook=dict(at=..., ok=..., success=..., rto=..., rpo=...)."""
+    """Fake the output of `holdfast evidence metrics`. Each argument is runbook=dict(at=..., ok=..., success=..., rto=..., rpo=...)."""
     lines = []
     for short, name in SHORT.items():
         lines += [f"# HELP holdfast_drill_{name} words", f"# TYPE holdfast_drill_{name} gauge"]

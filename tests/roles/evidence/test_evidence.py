@@ -158,7 +158,7 @@ def test_a_typo_at_the_prompt_cancels_the_run(runs):
     assert code == 2 and "nothing is lost" in output and runs.records()[0]["verdict"] == "failed", output
 
 
-def test_a_drill_confirms_itself_and_must_reach_its_targets(runs):
+def test_a_drill_needs_no_confirmation_and_fails_if_it_misses_its_targets(runs):
     code, output = runs.run("-e", "drill=true", "-e", "drills=true", confirm="")
     assert code == 0, output
     assert runs.records()[0]["drill"] is True and runs.records()[0]["targets"] == {"rto_seconds": 900, "rpo_seconds": 300}

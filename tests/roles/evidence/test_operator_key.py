@@ -1,4 +1,4 @@
-"""A record names the key that a real sshd accepted."""
+"""A run record identifies the operator by the SSH key that they logged in with. Uses a real sshd."""
 
 import json
 import subprocess
@@ -32,7 +32,7 @@ def test_the_record_names_the_accepted_key_and_the_previous_run(tmp_path, reques
     (tmp_path / "sshd.conf").write_text(f"{settings}HostKey /etc/ssh/ssh_host_ed25519_key\n")
     server = host.serve_ssh("-f", tmp_path / "sshd.conf", known=tmp_path / f"{key}.pub")
     request.addfinalizer(server.kill)
-    offered = f"-i {tmp_path}/anna -i {tmp_path}/{key} -oUserKnownHostsFile=/dev/null"  # the first is rejected
+    offered = f"-i {tmp_path}/anna -i {tmp_path}/{key} -oUserKnownHostsFile=/dev/null"  # sshd rejects the first key offered
     given = {"ansible_port": 2222, "ansible_timeout": 30, "ansible_ssh_args": offered, "baseline_operators_directory": str(operators)}
     env = {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg", "ANSIBLE_STRATEGY": strategy, "ANSIBLE_HOST_KEY_CHECKING": "false"}
     succeeded(host.run(*runs.command("-e", json.dumps(given)), env=runs.environment() | env, stdin=subprocess.DEVNULL))

@@ -37,7 +37,7 @@ def test_hosts_remember_a_revocation_without_git(place):
         store(place, names)
         succeeded(run(place))
     store(place, "ab")
-    shutil.rmtree(place / "locks/one")  # a replaced host
+    shutil.rmtree(place / "locks/one")  # simulate a replaced host, which has no record of the revocation
     refused = run(place)
     assert refused.returncode == 2 and "token revoke b" in refused.stdout, refused.stdout
     (place / VAULT).with_name("kept.yml").write_text(re.findall("`(reinstated_tokens.*?)`", refused.stdout)[0])
@@ -46,7 +46,7 @@ def test_hosts_remember_a_revocation_without_git(place):
 
 @pytest.mark.long
 @pytest.mark.parametrize("fault", ["revert", "copy"])
-def test_only_runs_that_deploy_tokens_refuse(place, fault):
+def test_a_reverted_or_copied_vault_blocks_only_runs_that_deploy_tokens(place, fault):
     for names in ("ab", "a"):
         store(place, names)
         commit(place / "prod")

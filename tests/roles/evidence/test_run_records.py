@@ -30,7 +30,7 @@ def test_the_oldest_runs_are_deleted_and_not_requested_again(tmp_path):
     assert sorted(str(path.relative_to(tmp_path)) for path in tmp_path.glob("*/*")) == names[1:]
 
 
-def test_an_automatic_failover_leaves_a_record_like_a_runbooks(tmp_path):
+def test_an_automatic_failover_record_has_every_field_of_a_runbook_record(tmp_path):
     note = {"at": 1_800_000_000, "agent": "west/db_g1", "from": "east", "silence_seconds": 6, "plan": []}
     record.write(tmp_path, Record(CLAIMED, "west", 2, 11, AGENT, json.dumps(note)), note["at"] + 8)
     [written] = tmp_path.glob("*-dr_failover/record.json")

@@ -21,7 +21,7 @@ def lock_module():
         (65, {}, {"stale_seconds": 0}, False),
         (30, {}, {"take_over": "bert@elsewhere"}, True),
         (30, {}, {"take_over": "carl@elsewhere"}, False),
-        (30, {}, {"over": "earlier"}, True),  # the role passes this for the operator's own dead run
+        (30, {}, {"over": "earlier"}, True),  # the role sets `over` to take over the operator's own dead run
         (30, {"run": "later"}, {"over": "earlier"}, False),
         (30, {"run": "mine"}, {}, True),
     ],

@@ -1,4 +1,7 @@
-"""Two operators with a clone each: a stale one is refused or warned, and records reach both through the monitor."""
+"""Two operators, each with a clone of the inventory.
+
+A run from a stale clone is refused or gets a warning, and both operators receive run records through the monitor.
+"""
 
 import json
 
@@ -42,7 +45,7 @@ def test_a_playbook_refuses_a_stale_checkout_until_it_is_pulled(team):
 
 
 @pytest.mark.long
-def test_only_runbooks_that_deploy_refuse_and_the_override_lasts(team):
+def test_a_stale_checkout_blocks_only_deploying_runbooks_and_needs_only_one_override(team):
     code, output = run(team, "ben", "runbooks/move.yml")
     assert code == 0 and "WARNING" in output and "pull" in output, output
     code, output = run(team, "ben", "runbooks/deploy.yml")
@@ -52,7 +55,7 @@ def test_only_runbooks_that_deploy_refuse_and_the_override_lasts(team):
 
 
 @pytest.mark.long
-def test_records_reach_the_monitor_and_the_other_operator_but_exports_do_not(team):
+def test_run_records_are_shared_through_the_monitor_but_exported_data_is_not(team):
     shared = {"evidence_records_directory": f"{team}/monitor"}
     code, output = run(team, "anna", "runbooks/move.yml", evidence_records_hosts=["dead"], **shared)
     assert code == 0 and "Could not send the record to dead" in output, output

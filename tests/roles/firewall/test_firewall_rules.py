@@ -93,7 +93,7 @@ def test_dhcpv6_replies_and_mld_queries_are_accepted(neighbours, isolated):
 
 
 @pytest.mark.parametrize("private", [pytest.param("10.0.0.1", marks=pytest.mark.long), "10.0.0.2"], ids=["itself", "neighbour"])
-def test_a_redirect_replaces_hairpinning(neighbours, private):
+def test_a_public_address_is_redirected_to_the_private_one_without_hairpin_nat(neighbours, private):
     for number, host in enumerate(neighbours, 1):
         succeeded(host.run("sh", "-ec", f"ip address add 10.0.0.{number}/24 dev up0; ip route add default dev up0"))
     host, redirects = neighbours[0], [{"address": "192.0.2.1", "port": 5000, "to": private}]

@@ -1,4 +1,4 @@
-"""An image's tag is a hash of its sources, wherever the checkout is. A missed change would never be built."""
+"""An image's tag is a hash of its sources, independent of the checkout's path. A change that the hash missed would never be built."""
 
 import json
 

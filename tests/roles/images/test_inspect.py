@@ -1,4 +1,4 @@
-"""inspect.sh with the real apt and dpkg, on a package database and an archive of the test's own."""
+"""inspect.sh with the real apt and dpkg, on a temporary package database and archive."""
 
 import contextlib
 import os
@@ -20,7 +20,7 @@ def stanzas(versions, more):
     return "".join(f"Package: {name}\nArchitecture: all\nVersion: {version}\n{more}\n\n" for name, version in versions.items())
 
 
-def test_advisories_and_point_releases_are_pending(tmp_path):
+def test_security_advisories_and_point_releases_are_reported_as_pending_updates(tmp_path):
     (tmp_path / "status").write_text(stanzas(dict.fromkeys(INSTALLED, "1"), "Status: install ok installed"))
     for suite, versions in SUITES.items():
         (directory := tmp_path / f"dists/{suite}/main/binary-all").mkdir(parents=True)
@@ -28,7 +28,7 @@ def test_advisories_and_point_releases_are_pending(tmp_path):
     with contextlib.closing(OwnHost(tmp_path)) as host:
         shutil.rmtree(host.etc / "apt")
         (host.etc / "apt").mkdir()
-        # Debian's Docker image compresses its lists.
+        # Compress apt's package lists, as Debian's Docker image does.
         settings = f'Dir::State::status "{tmp_path}/status"; APT::Sandbox::User "root"; Acquire::GzipIndexes "true";\n'
         (host.etc / "apt/apt.conf").write_text(settings)
 

@@ -253,7 +253,10 @@ def test_a_line_appended_to_a_rotated_file_is_delivered(chain):
     [("registry.a1", "monitoring.ops1", "403"), ("monitoring.a1", "registry.ops1", "its certificate is for registry.ops1")],
 )
 def test_another_certificate_of_the_same_ca_is_refused(chain, sender, collector, expected):
-    """Covers both sides. With the right certificate the lines then arrive, without a restart of the other side."""
+    """Covers a wrong certificate on the sender and on the collector.
+
+    Once it is corrected, the lines arrive without a restart of the other side.
+    """
     chain.write(3)
     chain.collect(collector)
     chain.send(sender)

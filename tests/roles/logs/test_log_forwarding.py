@@ -52,7 +52,7 @@ def forwarding(chain) -> Forwarding:  # noqa: F811
     return Forwarding(chain)
 
 
-def test_both_streams_are_logged_without_a_receiver_and_arrive_later(forwarding):
+def test_audit_and_operational_logs_are_buffered_until_the_receiver_starts(forwarding):
     recorder = Recorder(forwarding.place, forwarding.processes, "-e", "logs_forward_host=127.0.0.1")
     recorder.start()
     forwarding.start()
@@ -90,7 +90,7 @@ def test_an_outage_with_rotations_and_a_restart_loses_nothing(forwarding):
 
 
 @pytest.mark.parametrize(("authentication", "settings"), [("anon", {"ca": ""}), ("x509/certvalid", {})], ids=["untrusted", "rejecting"])
-def test_a_tls_failure_is_not_a_delivery(forwarding, authentication, settings):
+def test_logs_do_not_count_as_delivered_after_a_tls_failure(forwarding, authentication, settings):
     forwarding.host.write(1)
     forwarding.start_receiver(authentication)
     forwarding.start(**settings)

@@ -141,7 +141,8 @@ tests:
         eval_time: 1m45s
         exp_samples: [{labels: 'ALERTS{alertname="HighStaleness", alertstate="firing", region="east", zone="a", node="db_g2", severity="warning"}', value: 1}]
 
-  # Failing requests. ap: 6 % from the second minute. cp: 4 %. Region west: all for 5 s. Region idle: all, at one per 20 s.
+  # Error rates: ap has 6 % from the second minute, and cp has 4 %. In region west, all requests fail for 5 s. In region idle, all requests
+  # fail, but there is only one every 20 s.
   - name: only a sustained high error rate with enough traffic fires
     interval: 5s
     input_series:

@@ -56,7 +56,7 @@ def alertmanager(tmp_path_factory, sink, receivers):
 
 
 def fire(alertmanager, *names, runbooks=RUNBOOKS, **labels):
-    """Alerts that have been firing for longer than any group_wait."""
+    """Send a group of alerts. The last one is backdated, so that Alertmanager notifies without waiting for group_wait."""
     alerts = [
         {
             "labels": {"alertname": name, "instance": f"host{number}", **labels},
@@ -92,7 +92,7 @@ def test_chat_and_mail_name_each_alert_with_its_summary_command_and_page(alertma
             assert f"Summary of {name}." in text and f"{RUNBOOKS}#{name}" in text
 
 
-def test_different_runbook_links_from_two_monitors_are_one_alert(alertmanager, sink):
+def test_alerts_that_differ_only_in_their_runbook_link_are_deduplicated(alertmanager, sink):
     for runbooks in (f"{PAGES}/alerts.html", RUNBOOKS):
         fire(alertmanager, "LogBlocked", runbooks=runbooks, severity="critical", region="south")
     [alert] = alertmanager.api.json("/api/v2/alerts?filter=region%3Dsouth")
@@ -167,7 +167,7 @@ def test_the_test_alert_reports_a_failing_receiver_without_its_secret(alertmanag
     assert failures["warning"] == "" and cause in failures["critical"] and SECRET not in failures["critical"], failures
 
 
-def test_the_test_alert_does_not_pass_without_an_answer(alertmanager, receivers, reconfigure, monkeypatch):
+def test_the_test_alert_fails_if_no_delivery_is_confirmed(alertmanager, receivers, reconfigure, monkeypatch):
     monkeypatch.setattr(tester, "WAIT_SECONDS", 0.6)
     reconfigure({"name": "critical"})
     assert tester.send(alertmanager.api, "m1", receivers[:1])["critical"]

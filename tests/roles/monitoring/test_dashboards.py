@@ -95,7 +95,7 @@ def test_every_page_is_served(monitor):
     assert requests.get(f"{monitor}/consoles/broken.html", timeout=30).status_code == 500
 
 
-def test_every_alert_leads_to_its_page(monitor, files):
+def test_every_alert_links_to_its_page(monitor, files):
     rules = yaml.safe_load((files / "prometheus/rules.yml").read_text())["groups"]
     links = [rule["annotations"]["runbook_url"].split("#") for group in rules for rule in group["rules"] if "alert" in rule]
     assert {page for page, _ in links} == {"{{ $externalURL }}/consoles/alerts.html"}
@@ -190,7 +190,10 @@ def test_an_external_prometheus_accepts_the_exported_files(files, tmp_path):
 
 
 def unscoped(query: str) -> set[str]:
-    """Scraped metrics that the query selects without our label. Recorded ones have a colon."""
+    """Return the scraped metrics that the query selects without part_of="holdfast".
+
+    Recording rules, whose names contain a colon, are ignored.
+    """
     bare = re.sub(r'\w+\{part_of="holdfast".*?\}|unless ignoring \(part_of\) \w+', " ", query)
     bare = re.sub(r'".*?"', "", bare)
     bare = re.sub(r"\{.*?\}|\[.*?\]|\b(by|on) \(.*?\)", " ", bare)

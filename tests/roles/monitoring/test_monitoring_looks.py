@@ -127,13 +127,13 @@ def test_missing_pages_are_reported(monitor):
     assert "404" in checks.pages(monitor, ["/consoles/none.html"])[0][0]
 
 
-def test_an_unreachable_monitor_fails_each_item():
-    """Each item gives the cause instead of raising an exception."""
+def test_an_unreachable_monitor_fails_every_checklist_item_that_queries_it():
+    """Each checklist item reports the connection error instead of raising an exception."""
     given = {"url": "http://127.0.0.1:1", "username": "holdfast", "password": "anything", "ca_file": "", "name": "well", "monitors": 2}
     given |= {"log_hosts": ["lab-a1"], "pages": ["/consoles/start.html"], "tells": True, "heartbeat": True}
     items = checks.items(given)
     assert [item["passed"] for item in items] == [False] * 7 + [True], items
-    # Without monitors the checklist fails the same items.
+    # Role verify lists the same items, so that it can fail them in a deployment without monitors.
     watched = yaml.safe_load((ROOT / "roles/verify/vars/main.yml").read_text())["__verify_watched"]
     assert watched == [{"section": item["section"], "item": item["item"]} for item in items]
     assert all("127.0.0.1:1" in item["evidence"] for item in items[:7]), items

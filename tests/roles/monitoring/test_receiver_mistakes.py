@@ -1,4 +1,4 @@
-"""Preflight names the receiver and the cause of a mistake, and never a secret: on a new host, and on one with amtool."""
+"""Preflight names a misconfigured alert receiver and the cause, without showing secrets. Covers hosts with and without amtool."""
 
 import pytest
 from monitor_host import LOCAL, REQUIRED, ROLE, install
@@ -68,7 +68,7 @@ def test_common_mistakes_are_found_without_amtool(integrations, named):
     ("receivers", "heartbeat"),
     [([{"name": "pager"}], ""), ([{"name": "warning"}] * 2, ""), ([{}], ""), ({"name": "warning"}, ""), (None, ""), ([], SECRET)],
 )
-def test_wrong_names_and_shapes_are_refused(receivers, heartbeat):
+def test_receivers_with_an_invalid_name_or_structure_are_refused(receivers, heartbeat):
     [mistake] = check.mistakes(receivers, heartbeat, {})
     assert SECRET not in mistake
 
@@ -110,7 +110,7 @@ def test_a_broken_template_file_is_named(errors):
 
 
 def test_receivers_with_only_the_required_fields_pass_amtool(errors):
-    """Also renders each default that Holdfast redefines."""
+    """Also renders each default Alertmanager template that Holdfast overrides."""
     values = MAIL | {"chat_id": 1} | dict.fromkeys(["url", "api_url", "webhook_url"], URL)
     receiver = {kind: [{name.split("|")[0]: values.get(name, SECRET) for name in names}] for kind, names in check.REQUIRED.items()}
     receiver["webex_configs"][0]["http_config"] = {"authorization": {"credentials": SECRET}}

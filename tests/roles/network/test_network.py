@@ -53,13 +53,13 @@ def test_an_invalid_address_is_reported(wrong, named):
         ("open", "open", "", ["h2"]),
     ],
 )
-def test_a_public_address_must_present_the_hosts_key(ssh, edge, named, unverified):
+def test_a_public_address_must_present_the_hosts_ssh_key(ssh, edge, named, unverified):
     answers = {f"192.0.2.{n}:{port}": answer for n in (1, 3, 4) for port, answer in ((22, f"key{n}"), (5001, "open"))}
     verdict = NETWORK.public_verdict(hosts(), answers | {"192.0.2.2:22": ssh, "192.0.2.2:5001": edge})
     assert verdict["unverified"] == unverified and [named in problem for problem in verdict["problems"]] == [True] * bool(named)
 
 
-def test_behind_a_jump_host_nothing_is_refused():
+def test_public_addresses_behind_a_jump_host_are_unverified_but_not_refused():
     assert NETWORK.public_verdict(hosts(), {}) == {"problems": [], "unverified": ["h1", "h2", "h3", "h4"]}
 
 
@@ -87,20 +87,20 @@ def test_ports_are_tested_at_the_address_that_the_source_host_uses():
         (140, 140, 80, False, False, ["warning"]),
     ],
 )
-def test_only_a_new_deployment_is_refused_for_distance(outbound_ms, return_ms, declared, deployed, may_refuse, expected):
+def test_high_latency_between_zones_blocks_only_a_new_deployment(outbound_ms, return_ms, declared, deployed, may_refuse, expected):
     measured = {"h1": {"h2": 1}, "h2": {"h3": outbound_ms}, "h3": {"h2": return_ms}, "h4": {}}
     verdict = NETWORK.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
     assert list(verdict) == expected and all("h2 and h3" in text for text in verdict.values())
     assert decisions.MAX_ROUND_TRIP_MS == NETWORK.MAX_ROUND_TRIP_MS
 
 
-def test_the_distance_to_the_standby_is_not_measured():
+def test_latency_to_the_standby_is_not_measured():
     assert list(NETWORK.zone_peers(hosts(), "h1")) == ["h2", "h3"] and NETWORK.zone_peers(hosts(), "h4") == {}
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(("options", "code"), [((), 2), (("--limit=h1,h2",), 0)])
-def test_the_role_measures_hosts_that_run_nothing_yet(tmp_path, options, code):
+def test_latency_is_measured_before_any_service_is_deployed(tmp_path, options, code):
     local = {name: {"__network_host": host | {"address": "127.0.0.1", "edge_port": free_port()}} for name, host in hosts().items()}
     play = {"tasks": [{"ansible.builtin.import_role": {"name": "network", "tasks_from": "distance"}}]}
     done = run_play(tmp_path, play, *options, hosts=local, variables={"network_round_trip_ms": "400"})

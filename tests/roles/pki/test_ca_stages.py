@@ -48,7 +48,7 @@ def place(tmp_path) -> Path:
     return tmp_path
 
 
-def test_accept_use_and_drop_replace_the_ca_and_are_idempotent(place):
+def test_the_accept_use_and_drop_stages_replace_the_ca_and_are_idempotent(place):
     (old,) = trusted(place)
     assert "stage=accept" in run(place, "ca_stage", "use").stdout and trusted(place) == [old]
     run_ok(place, "ca_stage", "accept")
@@ -71,7 +71,7 @@ def test_accept_use_and_drop_replace_the_ca_and_are_idempotent(place):
     assert trusted(place) == [new] and not (place / "rotation").exists()
 
 
-def test_rerunning_use_recovers_from_a_kill_between_key_and_certificate(place):
+def test_the_use_stage_recovers_from_a_kill_between_writing_the_key_and_the_certificate(place):
     """The new CA's key is already installed, but the old CA's certificate still comes first."""
     run_ok(place, "ca_stage", "accept")
     old, new = trusted(place)

@@ -56,7 +56,7 @@ def gauge_days(host, name: str) -> int:
 
 
 def signed(fleet: Fleet, host, service: str = "edge", days_ago: float = 0, key_of=None, ca=None, request=None) -> str:
-    """A certificate from the role's own code, with the fields of `request` changed."""
+    """Sign a certificate with the role's own code. `request` overrides fields of the host's usual request."""
     authority = SIGNING["Authority"](
         {"ca_file": fleet.place / "ca.pem", "ca_key_file": fleet.place / "ca.key", "ca_passphrase": PASSPHRASE}
     )
@@ -128,7 +128,7 @@ def test_a_wrong_certificate_is_refused_and_reported(fleet):
 
 
 @pytest.mark.parametrize(("own", "distributor"), [(0, 31), (-400, 0), (400, 0), (31, -400)])
-def test_a_wrong_clock_changes_nothing(fleet, own, distributor):
+def test_clock_skew_is_reported_and_the_certificate_is_not_replaced(fleet, own, distributor):
     a1, b1, _ = fleet.hosts
     b1.distribute()
     a1.set_clock(own)
@@ -157,7 +157,7 @@ def test_services_that_started_with_expired_certificates_recover(fleet):
     assert a1.run("holdfast-certificates-load").stdout == "" and not (a1.root / "commands").exists(), "nothing is restarted"
 
 
-def test_a_mismatched_pair_reaches_no_daemon(fleet):
+def test_a_certificate_with_a_mismatched_key_is_not_installed_for_any_daemon(fleet):
     a1, b1, _ = fleet.hosts
     copies = shutil.copytree(a1.tls / "edge", a1.root / "etc/docker/registry")
     shutil.copytree(b1.tls / "edge", a1.tls / "registry")
@@ -228,7 +228,7 @@ def test_no_certificate_outlives_the_ca(tmp_path):
 
 
 @pytest.mark.long
-def test_four_renewals_in_real_time_fail_no_connection(fleet):
+def test_no_connection_fails_during_four_real_time_renewals(fleet):
     a1, b1, c1 = fleet.hosts
     play(fleet, "pki/main", pki_certificate_days=24 / DAY, pki_renew_before_days=20 / DAY)
     c1.distribute()

@@ -23,7 +23,7 @@ ACTIVE, STANDBY = [backup(10), backup(100), backup(200)], [backup(role="slave")]
 
 
 def plan(east, west, to="newest", without="", begun_in=""):
-    """Each item of `east` and `west` is a `backup()`, or a node's complete survey result."""
+    """Plan a recovery. `east` and `west` have one item per node: a `backup()`, or the node's complete survey result."""
     nodes = [node for region in REGIONS.values() for node in region["nodes"]]
     found = [
         node | ({"uploaded": made["moment"], "newest": made, "chosen": made} if "moment" in made else made)
@@ -48,19 +48,19 @@ def plan(east, west, to="newest", without="", begun_in=""):
         pytest.param([backup(DAY)] * 3, [backup(role="slave", lag=2 * DAY)] * 3, "east", [], id="the standby was cut off"),
     ],
 )
-def test_the_newest_majority_is_restored_above_every_epoch(east, west, region, emptied):
+def test_recovery_restores_the_newest_majority_of_backups_at_a_higher_epoch(east, west, region, emptied):
     made = plan(east, west)
     assert (made["region"], made["emptied"], sorted(made["restored"] + emptied)) == (region, emptied, NODES)
     assert made["epoch"] > 13
 
 
-def test_an_earlier_time_is_restored_above_the_newest_epoch():
+def test_a_point_in_time_recovery_uses_an_epoch_above_that_of_the_newest_backup():
     then = {"uploaded": NOW, "newest": backup(epoch=40), "chosen": backup(DAY - 60)}
     made = plan([then, then, then | {"chosen": None}], [then | {"chosen": None}] * 3, to="2026-04-30T10:14:59Z")
     assert (made["ends"], made["emptied"], made["epoch"] > 40) == ("2026-04-30T10:14:59Z", ["db_g3"], True)
 
 
-def test_a_minority_is_refused_instead_of_falling_back_to_old_data():
+def test_recovery_is_refused_if_only_a_minority_of_nodes_has_recent_backups():
     refusal = plan([backup(), backup(DAY), backup(DAY)], [backup(DAY, role="slave")] * 3)["refusal"]
     assert "-e to=" in refusal and "2026-04-30T10:14:59Z" in refusal
 

@@ -11,7 +11,7 @@ VARIABLES = {
     **yaml.safe_load((ROOT / "roles/redis_node/defaults/main.yml").read_text()),
     "redis_node_image": "db@sha256:0",
     "redis_node_memory_limit_bytes": 2_000_000_000,
-    "redis_node_write_bytes_per_second": 1,  # a backlog of 1 MiB
+    "redis_node_write_bytes_per_second": 1,  # low enough that the replication backlog is only 1 MiB
 }
 EXISTING_COMPOSE = """
 services:

@@ -54,12 +54,12 @@ def replicates(follower: redis.Redis, primary: redis.Redis) -> bool:
 
 @pytest.mark.parametrize("activation_seconds", [1, pytest.param(20, marks=pytest.mark.long)])
 def test_the_old_primary_becomes_a_replica_with_a_partial_resync(pair, tmp_path, activation_seconds):
-    """Keys reach their expiry while the new region is activated, which is slow on busy machines."""
+    """Keys reach their expiry time during the new region's activation, which can be slow on busy machines."""
     old_primary, new_primary = pair
     wait_for_an_expiry(old_primary)
     out = play(pair, tmp_path, PROMOTE, {"ansible.builtin.pause": {"seconds": activation_seconds}}, SWAP)
     assert out.count("changed: [one]") == 2, out
-    with pytest.raises(redis.ReadOnlyError):  # rejected at once, so writes are no longer paused
+    with pytest.raises(redis.ReadOnlyError):  # an immediate rejection shows that writes are no longer paused
         redis.Redis(port=port_of(old_primary), socket_timeout=5).incr("n")
     assert replicates(old_primary, new_primary)
     stats = new_primary.info("stats")
@@ -67,7 +67,7 @@ def test_the_old_primary_becomes_a_replica_with_a_partial_resync(pair, tmp_path,
 
 
 def test_control_an_old_primary_that_diverged_is_not_demoted(pair, tmp_path):
-    """It would need a full resync, together with all the other nodes and just as the new region starts to serve."""
+    """Demoting diverged primaries would start full resyncs on all nodes at once, just as the new region starts to serve."""
     old_primary, new_primary = pair
     play(pair, tmp_path, PROMOTE, planned=False)
     wait_for_an_expiry(old_primary)

@@ -52,7 +52,7 @@ class Node:
 
     @property
     def log(self) -> Path:
-        """The last incremental file."""
+        """The last incremental AOF file in the manifest."""
         names = [line.split()[1] for line in (self.data / "appendonlydir/appendonly.aof.manifest").read_text().splitlines()]
         return self.data / "appendonlydir" / names[-1]
 
@@ -131,7 +131,7 @@ def test_other_corruption_blocks_startup_and_is_not_truncated(node, damage):
 
 
 def test_an_intact_aof_is_not_modified(node):
-    """Also if nothing was written between two starts."""
+    """Starts the node twice, to cover a restart with no writes in between."""
     before = node.log.read_bytes()
     for _ in range(2):
         assert node.start(), node.output
@@ -139,7 +139,7 @@ def test_an_intact_aof_is_not_modified(node):
     assert node.log.read_bytes() == before and "redis-node:" not in node.output
 
 
-def test_a_dump_is_reported_as_ignored(node):
+def test_startup_warns_that_dump_rdb_is_ignored(node):
     assert node.start() and "dump.rdb" not in node.output
     node.client.save()
     node.client.set("key1", "newer")

@@ -32,7 +32,7 @@ def users(**given: str) -> str:
 
 @contextlib.contextmanager
 def running(place, *options):
-    """The port of a Redis server. It may refuse anonymous clients, so only the port is checked."""
+    """Start Redis and yield its port. Waits for the port instead of a PING, because the ACL may refuse anonymous clients."""
     place.mkdir(exist_ok=True)
     server, port = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server"), free_port()
     command = [server, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(place), "--save", "", *options]

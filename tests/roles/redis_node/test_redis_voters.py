@@ -85,7 +85,7 @@ def test_promoted_nodes_vote():
     ],
     ids=["new", "fenced", "healing", "fence under way"],
 )
-def test_without_a_quorum_to_lose_the_peers_only_need_to_be_reachable(states):
+def test_a_region_without_a_quorum_allows_a_restart_if_all_peers_are_reachable(states):
     assert check_restart(**states) == ("", [])
     assert check_restart(**states | {"db_g2": None}).why == "db_g2 is unreachable"
 

@@ -1,4 +1,4 @@
-"""The record and the summary of a run count the returning region's unreplicated writes, and those recovered."""
+"""A run's record and summary count the returning region's unreplicated writes, and how many of them were recovered."""
 
 import json
 import re

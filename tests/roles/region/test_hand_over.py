@@ -8,7 +8,7 @@ from plays import run
 from programs import write_program
 from runs import ROOT
 
-#: Logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
+#: A fake `docker` that logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
 DOCKER = """#!/usr/bin/env python3
 import json, pathlib, sys
 place = pathlib.Path(__file__).parent
@@ -110,6 +110,6 @@ def test_the_fence_is_retried_in_a_temporary_container_if_the_instance_stopped(t
 
 @pytest.mark.parametrize(("entry", "waits"), [("fence", False), ("come_back", True)])
 def test_a_slow_fence_is_awaited_in_a_failback_but_not_in_a_failover(tmp_path, monkeypatch, entry, waits):
-    """A failover cannot wait for a slow fence; during a failback the other region serves."""
+    """A failover cannot wait for a slow fence. A failback can, because the other region is serving in the meantime."""
     code, _commands, output = hand_over(tmp_path, monkeypatch, entry=entry, fence_seconds=0.001, fence=FENCED)
     assert (code == 0) == waits, output

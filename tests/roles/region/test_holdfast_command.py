@@ -1,4 +1,4 @@
-"""The module finds a container that can run holdfast. A script stands in for Docker."""
+"""The holdfast_command module finds a container that can run holdfast. A script stands in for Docker."""
 
 import pytest
 from programs import write_program
@@ -11,7 +11,7 @@ GONE = "echo Error response from daemon: container is not running >&2; exit 1"
 @pytest.fixture
 def docker(tmp_path, monkeypatch):
     def install(running, first=":"):
-        """`running` is the shell code for `docker ps`, and `first` that for `docker exec app_cp_1`."""
+        """Install a fake `docker`. It runs the shell code `running` for `docker ps`, and `first` for `docker exec app_cp_1`."""
         script = f'#!/bin/sh\ncase "$*" in ps*) {running}; exit;; "exec app_cp_1"*) {first};; esac\necho "$@"\n'
         write_program(tmp_path / "docker", script)
         monkeypatch.setattr(module, "TEMPORARY", [word.replace("/opt/holdfast", "/") for word in module.TEMPORARY])
@@ -42,7 +42,7 @@ def test_a_stopped_backup_container_is_replaced_by_a_temporary_one(docker):
 
 
 @pytest.mark.parametrize(("first", "code"), [("exit 6", 6), ("exit 1", 1), ("exec sleep 60", 124)])
-def test_a_refusal_a_crash_and_a_timeout_are_not_repeated_elsewhere(docker, first, code):
+def test_a_refusal_crash_or_timeout_is_not_retried_in_another_container(docker, first, code):
     docker("echo app_cp_1 app_cp_2", first)
     assert module.holdfast(["region"], timeout_seconds=2)["rc"] == code
 

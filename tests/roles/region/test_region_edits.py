@@ -1,4 +1,4 @@
-"""Inventory edits that would change the quorum under acknowledged writes are refused. Real tasks and Redis nodes."""
+"""Inventory edits that would change the quorum, and so risk acknowledged writes, are refused. Uses real tasks and Redis nodes."""
 
 import json
 import os
@@ -174,7 +174,7 @@ def test_without_guard_records_the_majority_of_hosts_decides_the_node_list():
     assert edits(report(), report(), report()) == []
 
 
-def test_an_edit_suggests_change_zones_and_playbooks_are_refused_during_one():
+def test_editing_the_node_list_suggests_change_zones_and_a_running_zone_change_blocks_playbooks():
     [refusal] = edits(report(*THREE), names=FIVE)
     assert "runbooks/change_zones.yml" in refusal
     [refusal] = edits(report(*FIVE), report(*FIVE, changing=True), names=FIVE)

@@ -73,14 +73,14 @@ def test_lag_beyond_the_rpo_needs_a_large_enough_accept_data_loss(options, refus
     assert bool(plan(status([replica(), replica(500.0), replica(900.0)]), **options)["refusals"]) is refused
 
 
-def test_one_dead_primary_does_not_block_a_failover_and_is_shown_for_ap():
+def test_one_dead_primary_does_not_block_a_failover_but_its_ap_data_loss_is_shown():
     result = plan(status([replica(), replica(333.0, link="down"), replica(0.6)], [primary(), UNREACHABLE, primary()]))
     assert (result["refusals"], result["lag_seconds"]) == ([], 0.6)
     assert "0.6 s" in result["loss"][0] and "333.0 s" in result["loss"][1] and "db_g2" in result["loss"][1]
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 4, 5])
-def test_the_bound_is_the_age_of_the_oldest_write_that_some_majority_could_lose(count):
+def test_the_reported_lag_is_the_age_of_the_oldest_quorum_write_that_could_be_lost(count):
     """Checked by brute force. A write survives if a node in its quorum has a usable replica that is newer than the write."""
     kinds = {"good": {}, "without": {}, "repairing": {"state": "recovering"}}
     for chosen in itertools.product(kinds, repeat=count):
@@ -213,7 +213,7 @@ def test_a_partial_promotion_resumes_at_its_own_epoch():
 
 
 @pytest.mark.parametrize("third", [primary("west", 4, "recovering"), primary("west", 4, "promoted"), UNREACHABLE])
-def test_a_promotion_that_is_not_settled_is_repeated_under_its_epoch(third):
+def test_an_unfinished_promotion_is_repeated_at_the_same_epoch(third):
     """The region accepts writes but cannot read older keys: it waits for a node that was missed or excluded."""
     without = ["db_g3"] if third is UNREACHABLE else []
     for peers in ([UNREACHABLE] * 3, [primary("east", 3)] * 3, [primary("east", 4, "fenced")] * 3):
@@ -285,7 +285,7 @@ def test_the_epoch_skips_ahead_if_the_old_region_has_no_reachable_quorum():
     assert plan(interrupted)["epoch"] == 13, "a resumed run does not skip ahead again"
 
 
-def test_a_returned_region_must_follow_before_it_can_take_over():
+def test_a_returned_region_must_become_a_standby_before_it_can_take_over():
     result = plan(status([primary("west", 2, "fenced")] * 3, [primary("east", 3)] * 3))
     assert "run dr_follow -i INVENTORY -e to=west" in result["refusals"][0]
 
@@ -300,6 +300,6 @@ def test_without_a_readable_guard_the_epoch_is_unknown():
     assert "epoch is unknown" in plan(status([blank] * 3, [UNREACHABLE] * 3, epoch=0))["refusals"][0]
 
 
-def test_a_region_is_not_followed_while_one_of_its_primaries_is_down():
+def test_a_region_with_a_dead_primary_is_refused_as_a_replication_source():
     serving = status([primary("west", 4), UNREACHABLE, primary("west", 4)], [primary("east", 4, "fenced")] * 3)
     assert "db_g2" in region.region_serves(serving, "east")[0]

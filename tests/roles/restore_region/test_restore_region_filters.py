@@ -54,7 +54,7 @@ def test_an_interrupted_restore_resumes_with_its_own_epochs_and_name() -> None:
         assert not result["adopted"]
 
 
-def test_the_adoption_epoch_can_rise_until_a_node_has_been_marked_with_it() -> None:
+def test_the_restores_new_epoch_can_be_raised_until_a_node_has_been_marked_with_it() -> None:
     higher = {"a": node("fenced", epoch=8, region="west")}
     assert plan([UNFINISHED], status(6, "fenced", "fenced", "fenced", peers=higher))["adopt"] == 9
     marked = status(7, "recovering", "recovering", "recovering", history=7)
@@ -65,7 +65,7 @@ def test_the_adoption_epoch_can_rise_until_a_node_has_been_marked_with_it() -> N
 
 @pytest.mark.parametrize("without", ["", "c"])
 def test_no_more_data_is_swapped_once_a_node_votes_at_the_new_epoch(without: str) -> None:
-    """This includes an excluded node that has since been repaired: its data is as good as the others'."""
+    """An excluded node that has since been repaired is not swapped either: its data is as good as the other nodes'."""
     begun = UNFINISHED | {"adopt": 7, "without": list(without)}
     result = plan([begun], status(7, "member", "member", "member", history=7), without=without)
     assert (result["refusals"], result["adopted"], result["serves"], result["adopt"]) == ([], True, True, 7)
@@ -80,8 +80,8 @@ def test_no_more_data_is_swapped_once_a_node_votes_at_the_new_epoch(without: str
 
 
 @pytest.mark.parametrize("history", [{}, {"history": 5}])
-def test_voting_at_the_adoption_epoch_alone_does_not_mean_restored(history: dict[str, int]) -> None:
-    """The run's fence was lifted. Then an aborted switchover used the epoch that the run had planned to adopt."""
+def test_nodes_voting_at_the_planned_epoch_do_not_prove_that_the_restore_finished(history: dict[str, int]) -> None:
+    """The restore's fence was lifted. Then an aborted switchover took the epoch that the restore had planned to use."""
     now = status(7, *["member"] * 3, **history)
     result = plan([UNFINISHED], now)
     assert (result["refusals"], result["run"], result["adopted"], result["serves"], result["voting"]) == ([], "r2", False, False, True)
@@ -115,7 +115,7 @@ def test_a_resumed_run_may_exclude_more_nodes_but_not_fewer() -> None:
     assert f"-e to={TO} -e without=c" in reason, reason
 
 
-def test_a_run_can_be_abandoned_until_its_data_is_adopted() -> None:
+def test_a_restore_can_be_abandoned_until_nodes_vote_with_the_restored_data() -> None:
     result = plan([UNFINISHED], FENCED, to="", abandon="r2")
     assert (result["refusals"], result["run"], result["abandon"], result["fence"], result["followers"]) == ([], "r2", "r2", 6, [])
     assert "lift its fence" in result["lines"][0]
@@ -170,7 +170,7 @@ def test_an_unreachable_standby_needs_accept_unseen() -> None:
     assert plan([UNFINISHED], unseen, to="", abandon="r2")["refusals"] == []
 
 
-def test_only_a_region_of_its_own_voting_primaries_is_active() -> None:
+def test_a_region_is_active_only_if_its_nodes_are_voting_primaries_with_its_own_guards() -> None:
     assert filters.restore_region_serves(STATUS)
     for state, role, region in (("fenced", "primary", "east"), ("member", "replica", "east"), ("member", "primary", "west")):
         assert not filters.restore_region_serves(STATUS | {"nodes": {name: node(state, role, region) for name in NODES}})

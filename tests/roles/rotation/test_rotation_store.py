@@ -23,7 +23,10 @@ def entry(name: str, token: str) -> dict[str, str]:
 
 @pytest.fixture(params=["vault", "directory"])
 def place(request, tmp_path):
-    """(a function that reopens the store, the token directory). The store has the old secrets; the vault also has an unrelated entry."""
+    """Return (a function that reopens the store, the token directory).
+
+    The store has the old secrets; a vault store also has an unrelated entry.
+    """
     old = {name: f"old-{name}" for name in VARIABLES} | {f"{name}_previous": "" for name in rotation.OVERLAPPING}
     old |= {"app_api_tokens": [entry("read", "old-token"), entry("write", "unknown")]}
     tokens = tmp_path / "tokens"
@@ -45,7 +48,7 @@ def act(place, state: str, wanted: str = "", kinds: list[str] | None = None) -> 
     return rotation.act(opened(), state, wanted, kinds or [], tokens, checking=False)
 
 
-def test_accept_use_and_drop_rotate_every_secret(place):
+def test_the_accept_use_and_drop_stages_rotate_every_secret(place):
     tokens = place[1]
     first = act(place, "accept")["given"]
     assert [entry["name"] for entry in first["app_api_tokens"]] == ["read", "read.old", "write", "write.old"]
@@ -157,8 +160,8 @@ def read_state(place) -> dict:
     return act(place, "read", "use")
 
 
-def test_the_drill_token_is_rotated_with_its_client_and_the_old_one_is_kept_for_verification(tmp_path):
-    """On a machine that has no token files."""
+def test_the_drill_token_is_rotated_with_its_api_token_and_the_old_one_is_kept_for_verification(tmp_path):
+    """The control machine has no token files, so the old token must come from the vault."""
     secrets = {"app_api_tokens": [entry("read", "other"), entry("write", "old-token")], "vault_drill_token": "old-token"}
     accepted = rotation.accept(secrets, ["tokens"], tmp_path)
     assert accepted["vault_drill_token"] == "old-token" and accepted["rotation"]["retired_tokens"] == {"write": "old-token"}

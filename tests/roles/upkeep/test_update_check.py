@@ -15,7 +15,7 @@ PENDING, CLEAN, NO_MIRROR = "printf 'deb\\tbash\\t5\\tamd64\\npending\\tlibssl3t
 
 @pytest.fixture
 def check(tmp_path, monkeypatch):
-    """Runs the program on a given day, and returns the exported times as days."""
+    """A function that runs holdfast-updates on a given day, and returns the exported timestamps as day numbers."""
     monkeypatch.syspath_prepend(ROOT / "roles/upkeep/module_utils")
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     program = load_file("roles/upkeep/files/holdfast-updates")
@@ -41,7 +41,7 @@ def test_an_update_is_pending_from_its_first_sighting_until_the_image_is_replace
     assert IMAGE not in check(6, CLEAN, f"echo {NEW_APP}")
 
 
-def test_an_image_that_cannot_be_checked_counts_until_a_check_succeeds(check):
+def test_an_image_that_cannot_be_checked_counts_as_outdated_until_a_check_succeeds(check):
     assert check(0, NO_MIRROR)[IMAGE] == check(9, NO_MIRROR)[IMAGE] == 0
     assert IMAGE not in check(9.05)
 

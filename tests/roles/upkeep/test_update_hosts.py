@@ -54,7 +54,7 @@ def test_a_newer_kernel_or_debians_flag_requires_a_reboot(tmp_path, files, reaso
     [("host", "/usr/local/sbin/daemon", True), ("container", "/usr/local/sbin/daemon", False), ("host", "/run/daemon", False)],
 )
 def test_an_upgraded_running_host_program_requires_a_reboot(tmp_path, where, file, reason):
-    """With the kernel's /proc, in namespaces that hold only this test's processes. The file is replaced as dpkg does it."""
+    """Uses the real /proc, in namespaces that contain only this test's processes. The program is replaced by a rename, as in dpkg."""
     check = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
     script = f"""
         mount -t tmpfs tmpfs "$(dirname {file})"

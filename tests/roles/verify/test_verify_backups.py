@@ -62,7 +62,7 @@ def test_an_old_or_missing_restore_test_fails(checks, tmp_path, ages, passed, ex
         (None, False, False, False),
     ],
 )
-def test_only_a_first_run_that_is_not_due_yet_is_pending(
+def test_a_backup_or_restore_check_is_pending_only_until_its_first_run_is_due(
     checks, tmp_path, monkeypatch, enabled_ago, failed, backup_pending, restore_pending
 ):
     monkeypatch.setattr(checks, "TIMERS", tmp_path)

@@ -24,7 +24,7 @@ DOCKERFILES = {
 }
 COMPOSE = sorted(ROOT.glob("roles/*/templates/*.yaml.j2"))
 #: Short-lived containers, and the rules from which they are exempt.
-ROOT_READS = {"runs as root"}  # they read files that only root can
+ROOT_READS = {"runs as root"}  # these containers read files that only root can read
 EXEMPT = {
     "edge/tasks/configure.yml": ROOT_READS,
     "exporters/tasks/containers.yml": ROOT_READS,
@@ -104,7 +104,7 @@ def docker_runs():
 
 def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
     (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
-    for source in COMPOSE:  # each role with its own defaults and variables, and one task
+    for source in COMPOSE:  # copy each role, and replace its tasks with one that renders its Compose file
         role = tmp_path / "roles" / source.parts[-3]
         shutil.copytree(source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "meta", "handlers"))
         (role / "tasks").mkdir()
@@ -140,7 +140,7 @@ def test_features_that_init_does_not_configure_only_warn(inventory, tmp_path, gi
     items = [{"section": section, "item": item, "passed": False, "evidence": "none"} for item, section in unset.items()]
     (tmp_path / "playbooks").mkdir()
     (tmp_path / "playbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
-    (tmp_path / "runbooks").mkdir()  # a small one: the shipped ones take seconds to parse
+    (tmp_path / "runbooks").mkdir()  # use one small runbook, because the shipped ones take seconds to parse
     (tmp_path / "runbooks/README.md").write_text("| it burns | `fire.yml` |\n")
     (tmp_path / "runbooks/fire.yml").write_text("- hosts: all\n")
     (tmp_path / "playbooks/verify.yml").write_text(json.dumps(yaml.safe_load((ROOT / "playbooks/verify.yml").read_text())[-1:]))

@@ -1,4 +1,4 @@
-"""The scan of the deployed Python packages. Verdicts are those of a strict checklist."""
+"""The vulnerability scan of the deployed Python packages. The expected verdicts assume the checklist's strict mode."""
 
 import os
 
@@ -41,12 +41,12 @@ def test_a_missing_scanner_warns_and_a_broken_one_fails():
         ({}, {}, "FAIL"),
     ],
 )
-def test_verdicts_with_the_real_scanner(scanner, tmp_path, advisories, options, expected):
+def test_the_real_scanner_gives_the_expected_checklist_verdicts(scanner, tmp_path, advisories, options, expected):
     assert verdict(scanner, **{"database": write_database(tmp_path, advisories)} | options) == expected
 
 
 @pytest.mark.long
-def test_an_old_image_is_found_in_a_partial_rollout(scanner, tmp_path):
+def test_a_vulnerable_old_image_is_found_during_a_partial_rollout(scanner, tmp_path):
     docker = r"""[ $1 = ps ] && printf 'new app_3\nnew app_4\nold app_1\n' || echo "/lib/flask-${2#app_}.dist-info" """
     write_program(tmp_path / "docker", f"#!/bin/sh\n{docker}\n")
     tasks = [{"import_role": {"name": "verify", "tasks_from": "packages"}}, {"debug": {"var": "__verify_packages.checks"}}]

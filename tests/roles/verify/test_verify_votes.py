@@ -1,4 +1,4 @@
-"""The checklist requires a vote of every node, but not of the witness, which runs the same image."""
+"""The checklist requires every node to be a voting member. The witness runs the same image, but is exempt."""
 
 import pytest
 from role_modules import load

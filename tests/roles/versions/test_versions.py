@@ -1,4 +1,4 @@
-"""Version names and history: from the Compose files of this and an earlier release to the record, and back in a rollback."""
+"""How versions are derived from Compose files (including an earlier release's), recorded, and restored by a rollback."""
 
 import json
 import subprocess
@@ -69,13 +69,13 @@ def test_the_state_backend_is_not_part_of_the_version(tmp_path):
 
 
 def test_a_zone_change_does_not_create_a_version(tmp_path):
-    """Otherwise a rollback could restore a list of joining or leaving nodes."""
+    """If the list of joining or leaving nodes were part of the version, a rollback could restore an outdated list."""
     during = rendered(tmp_path / "during", app_image=image("a"), app_changing_nodes=["db_g1"])
     assert during == rendered(tmp_path / "after", app_image=image("a"))
 
 
 def test_settings_are_parsed_from_the_first_releases_compose_file():
-    """This makes the first upgrade reversible."""
+    """Rolling back the first upgrade needs these settings."""
     template = subprocess.run(["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True)
     if template.returncode:
         pytest.skip("a checkout without its history")
@@ -135,7 +135,7 @@ def test_per_host_settings_are_preserved():
     assert VERSIONS.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 
-def test_previous_skips_versions_that_were_rolled_back():
+def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
     oldest = version(OLD | {"edge": "older"}, "99999999-111111", since="1")
     old, new = version(OLD, since="2"), version(NEW, "bbbbbbbb-111111", since="3")
 
