@@ -29,6 +29,8 @@ COMMON = {"reason", "confirm", "take_over_lock"}
 RESTRICTING = {"abandon", "by", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
 DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
 SYNONYMS = {"limit": "host", "version": "to"}
+#: Role variables that only look like a misspelt argument.
+NOT_TYPOS = {"drill_zones"}
 
 #: A function that returns each host's other names (its addresses and zone), by inventory name.
 Aliases = Callable[[], Mapping[str, Sequence[str]]]
@@ -107,7 +109,7 @@ def _documented(runbook: Path) -> set[str]:
 
 def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
     """Return an error message if `name` looks like a runbook argument that this runbook would ignore, else an empty string."""
-    if name in taken or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
+    if name in taken | NOT_TYPOS or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
         return ""
     word = name.lower().replace("-", "_")
     if word in DRY_RUN:

@@ -17,7 +17,7 @@ __all__ = ["regions", "ssh"]  # fixtures
 
 SWITCHING = {"region/fence", "region/hand_over", "region/switchover", "dns_failover/point", "redis_node/promote"}
 HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchover_supported"}
-CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "region/come_back"}
+CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "drill/zone_down", "region/come_back"}
 
 
 def use_real_tasks(stage, role, *task_files):

@@ -40,7 +40,13 @@ RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
     "update_hosts": {"confirm": "update"},
     "rotate_certificates": {"renew": "leaves", "confirm": "leaves"},
     "rotate_secrets": {"stage": "use", "confirm": "use"},
-    "zone_drill": {"drill_zone": "b", "confirm": "b", "drills_allowed": True, "evidence_drill": False},  # no probe runs here
+    "zone_drill": {
+        "drill_zone": "b",
+        "confirm": "b",
+        "drills_allowed": True,
+        "evidence_drill": False,  # no probe runs here
+        "__drill_zone_plan": {"host": "b1"},  # not in ROLE_FACTS, where it would make every drill a zone drill
+    },
 }
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
 #: Facts that the real roles would set.
@@ -66,7 +72,6 @@ ROLE_FACTS: dict[str, Any] = {
     "__rotation_store": {"given": {}},
     "__backup_drill_results": [],
     "__drill_times": {},
-    "__drill_zone_plan": {"host": "b1"},
     "__drill_zone_steps": ["isolate b1"],
     "__versions_from": VERSION,
     "__versions_found": VERSION,

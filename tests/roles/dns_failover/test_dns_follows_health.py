@@ -34,7 +34,7 @@ def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outag
 
     def report(east, west):
         targets = [
-            SimpleNamespace(address=address, judge=SimpleNamespace(up=state == "UP")) for address, state in ((EAST, east), (WEST, west))
+            SimpleNamespace(address=address, health=SimpleNamespace(up=state == "UP")) for address, state in ((EAST, east), (WEST, west))
         ]
         for mode in ("cp", "ap"):
             WATCH.write(mode, targets)

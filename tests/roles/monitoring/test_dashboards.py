@@ -149,7 +149,7 @@ def test_every_metric_in_a_panel_is_exported():
 
 
 def test_grafana_dashboards_match_the_console_pages(files):
-    settings = {"max_staleness_ms": 5000, "region_rpo_seconds": 300}
+    settings = {"max_staleness_ms": 5000, "region_rpo_seconds": 300, "latency_seconds": 0.5}
     for page in PAGES:
         dashboard = json.loads((files / f"grafana/{page['name']}.json").read_text())
         assert dashboard["title"] == page["title"]
