@@ -22,8 +22,10 @@ def _problems(edge: Record, report: Record | None) -> list[str]:
     for name, node in status["nodes"].items():
         if not node["reachable"]:
             problems.append(f"{host} cannot reach {name}")
-        elif (node["role"], node["state"], node["confirmed"]) != ("primary", "member", True) or node.get("problem"):
+        elif (node["role"], node["state"]) != ("primary", "member") or node.get("problem"):
             problems.append(f"{name} is not a healthy voting member")
+        elif status["peers"] and not node["confirmed"]:  # without a second region, a restarted node needs no confirmation
+            problems.append(f"{name} has restarted and is not confirmed yet")
     for answer in report["edges"]:
         if answer.get("status") != 200 or str(answer.get("json", {}).get("zone")) != str(edge["zone"]):
             problems.append(f"{answer['item']} is not served by its own zone, {edge['zone']}")

@@ -16,7 +16,8 @@ __upkeep_nodes_wrong: >-
   {%- set status = seen.nodes[node] | default({}) -%}
   {%- if not status.reachable | default(false) -%}{%- set _ = wrong.append(node ~ ' is unreachable') -%}
   {%- elif status.role == 'replica' and status.link != 'up' -%}{%- set _ = wrong.append(node ~ ' is still syncing from its primary') -%}
-  {%- elif status.role != 'replica' and seen.serving_epoch | default(0) > 0 and (status.state not in ['member', 'promoted'] or not status.confirmed) -%}
+  {%- elif status.role != 'replica' and seen.serving_epoch | default(0) > 0 and (status.state not in ['member', 'promoted']
+    or (seen.peers | length > 0 and not status.confirmed)) -%}
   {%- set _ = wrong.append(node ~ ' does not vote yet') -%}
   {%- endif -%}
   {%- endfor -%}

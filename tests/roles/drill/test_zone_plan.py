@@ -14,7 +14,8 @@ REGIONS = {region: {"nodes": [{"name": f"db_g{n + 1}", "host": (hosts * 3)[n]} f
 
 def report(host, active="east", node=VOTER, answers=None, rc=0, **more):
     region = "east" if host in HOSTS["east"] else "west"
-    status = {"region": region, "serving_epoch": int(region == active), "nodes": {"db_g1": VOTER, "db_g3": node}} | more
+    status = {"region": region, "serving_epoch": int(region == active), "nodes": {"db_g1": VOTER, "db_g3": node}}
+    status |= {"peers": {"db_g1": {}}} | more
     edges = [{"item": f"https://{host}:{port}", "status": 200, "json": {"zone": answers or host[1]}} for port in (5001, 5002)]
     return {"status": {"rc": rc, "stdout": json.dumps(status)}, "edges": edges}
 
@@ -27,6 +28,10 @@ def plan(zone="1", active="east", **changed):
 def test_the_plan_targets_the_active_region_even_if_the_standby_is_down():
     assert plan() == plan(w1=None) and plan()["host"] == "e1"
     assert {"--target=3/ap=https://e3:5002", "--lost-zone=1", "--fallback=cp=https://cp.example.net"} < set(plan()["probe_options"])
+
+
+def test_a_restarted_node_needs_no_confirmation_without_a_second_region():
+    assert plan(e2=report("e2", node=VOTER | {"confirmed": False}, peers={}))["refusal"] == ""
 
 
 @pytest.mark.parametrize(
