@@ -1,1 +1,0 @@
-../../data_format/library/data_format_host.py

@@ -1,1 +1,0 @@
-../../network/library/network_connect.py

@@ -1,1 +1,0 @@
-../../../cli/holdfast_cli/deploy/repository.py

@@ -1,1 +1,0 @@
-../../evidence/filter_plugins/argument_forms.py

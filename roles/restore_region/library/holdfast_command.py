@@ -1,1 +1,0 @@
-../../region/library/holdfast_command.py
