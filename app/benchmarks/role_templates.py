@@ -17,7 +17,8 @@ init_plugin_loader()
 def render(role: Path, template: str, **given: Any) -> str:
     """Render one of the role's templates. ``given``: the variables that an inventory or an earlier task would set."""
     loader = DataLoader()
-    filter_loader.add_directory(str(role / "filter_plugins"))
+    for owner in (role, role.with_name("_common")):  # older checkouts keep filters in the role
+        filter_loader.add_directory(str(owner / "filter_plugins"))
     variables = {"ansible_managed": "Rendered for the benchmark"}
     for name in ("defaults/main.yml", "vars/main.yml"):
         variables |= loader.load_from_file(str(role / name), trusted_as_template=True)

@@ -30,7 +30,8 @@ from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 
 sys.path.append(str(ROOT / "cli"))
 from holdfast_cli.dev.programs import prepare_benchmark
-from holdfast_cli.progress import Problem, Report
+from holdfast_cli.progress import Report
+from holdfast_ops.errors import Problem
 
 MODES = ("cp", "ap", "etcd")
 

@@ -7,9 +7,10 @@ import re
 import time
 from pathlib import Path
 
-from . import failures, paths
-from .paths import LAB
-from .progress import Problem, Report, Step, last_lines
+from holdfast_ops import failures, paths
+from holdfast_ops.errors import Problem, last_lines
+
+from .progress import Report, Step
 
 #: Ansible prints a task's failure twice. Match only the line that names the host.
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")
@@ -18,17 +19,6 @@ RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+f
 
 #: A nonexistent directory, so that Ansible uses the collections in our virtual environment instead of the user's older ones.
 COLLECTIONS = {"ANSIBLE_COLLECTIONS_PATH": f"{paths.ROOT}/collections"}
-
-
-def ansible(program: str) -> Path:
-    """The path of a program in our virtual environment. Raises Problem if it is missing."""
-    path = paths.VENV / "bin" / program
-    if path.exists():
-        return path
-    if paths.INSTALLED:
-        raise Problem(f"{path} is missing", "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment")
-    alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
-    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} creates it along with the lab. Without a lab: {alone}")
 
 
 def playbook_environment() -> dict[str, str]:

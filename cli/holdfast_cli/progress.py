@@ -12,31 +12,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TextIO
 
-from . import failures, paths
+from holdfast_ops import failures, paths
+from holdfast_ops.errors import Problem
 
 WIDTH = 58
 #: How long to wait for an interrupted command to clean up and exit.
 CLEANUP_SECONDS = 120
-
-
-class Problem(Exception):
-    """An error that the user can fix. `cause` says what failed and `fix` how to fix it, in one line each."""
-
-    def __init__(self, cause: str, fix: str, detail: str = "", code: int = 1) -> None:
-        super().__init__(cause)
-        self.cause, self.fix, self.detail, self.code = cause, fix, detail, code
-
-    @classmethod
-    def of(cls, what: str, done: "subprocess.CompletedProcess[str]", fix: str = failures.UNKNOWN) -> "Problem":
-        """A Problem for a failed program. `what` describes the operation; the reason comes from the program's output."""
-        output = f"{done.stdout}\n{done.stderr}"
-        reason, fix = failures.explain(done.returncode, output, fix)
-        return cls(f"{what}: {reason}", fix, "" if output.strip() == reason else last_lines(output))
-
-    def show(self) -> None:
-        for line in self.detail.splitlines():
-            print(f"    {line}")
-        print(f"Cause: {self.cause}\nFix:   {self.fix}")
 
 
 @contextlib.contextmanager
@@ -186,8 +167,3 @@ class Step:
                 if not self.finished.is_set():
                     seconds = time.monotonic() - self.started
                     print(f"\r\033[K{self.head} ... {seconds:.0f} s  {self.activity[:60]}", end="", flush=True)
-
-
-def last_lines(text: str, count: int = 6) -> str:
-    """The last `count` non-blank lines."""
-    return "\n".join([line for line in text.splitlines() if line.strip()][-count:])

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .progress import Problem
+from holdfast_ops.errors import Problem
 
 PORTS = {"cp": 5001, "ap": 5002}
 SETTLE_SECONDS = 20.0

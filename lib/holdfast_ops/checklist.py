@@ -207,14 +207,12 @@ def runbooks_item(directory: str, syntax_check: dict[str, Any]) -> dict[str, Any
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {
-            "verdicts": verdicts,
-            "verdict_table": verdict_table,
-            "host_look": host_look,
-            "image_item": image_item,
-            "recovery_items": recovery_items,
-            "drill_item": drill_item,
-            "runbooks_item": runbooks_item,
-        }
+FILTERS = {
+    "verdicts": verdicts,
+    "verdict_table": verdict_table,
+    "host_look": host_look,
+    "image_item": image_item,
+    "recovery_items": recovery_items,
+    "drill_item": drill_item,
+    "runbooks_item": runbooks_item,
+}

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from holdfast_cli import paths
-from holdfast_cli.lab.inventory import VAULT
 from holdfast_client import Client as KvClient
+from holdfast_ops import paths
+from holdfast_ops.lab.inventory import VAULT
 
 ROOT = Path(__file__).resolve().parents[2]
 

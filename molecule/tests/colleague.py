@@ -6,7 +6,7 @@ from pathlib import Path
 import yaml
 from clients import play
 from git_clones import clone, commit
-from holdfast_cli import paths
+from holdfast_ops import paths
 from programs import succeeded
 from regions import runbook
 

@@ -3,18 +3,18 @@
 `secrets` names the variables that hold secrets, as in the vault_text lookup.
 """
 
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import explain, keys
-from holdfast_cli.vault.file import Vault
+from holdfast_ops.errors import Problem
+from holdfast_ops.vault import explain, keys
+from holdfast_ops.vault.file import Vault
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible has no type stubs

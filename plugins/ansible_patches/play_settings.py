@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible import constants
-from ansible.plugins.loader import lookup_loader, vars_loader
+from ansible.plugins.loader import filter_loader, lookup_loader, vars_loader
 
 from . import ROOT
 
@@ -32,6 +32,8 @@ def apply(plays: list[Any], warn: Callable[[str], None]) -> None:
     for loader, directory in ((lookup_loader, f"{ROOT}/plugins/lookup"), (vars_loader, f"{ROOT}/plugins/vars")):
         if directory not in map(os.path.realpath, loader.config):
             loader.add_directory(directory)
+    filter_loader.add_directory(f"{ROOT}/roles/_common/filter_plugins")  # for plays that use a filter before any role
+    list(filter_loader.all())  # import the filters now, or each forked worker would
     for play in plays:
         # Force handlers, or a failed run can change a file without reloading its service, and no later run would reload it.
         play.force_handlers = True

@@ -14,15 +14,15 @@ author: Holdfast
 """
 
 import os
+import runpy
 import shlex
-import sys
 from pathlib import Path
 from typing import Any
 
 from ansible import constants
 from ansible.plugins.callback import CallbackBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "plugins"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
 from ansible_patches import ROOT, is_tested, play_settings
 

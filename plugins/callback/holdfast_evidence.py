@@ -27,6 +27,7 @@ import getpass
 import json
 import os
 import re
+import runpy
 import signal
 import socket
 import sys
@@ -40,16 +41,16 @@ from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[2] / folder) for folder in ("plugins", "cli")]
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
 from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
-from holdfast_cli import paths, summary
-from holdfast_cli.version import commit
-from runbook_support import drill_evidence, operator_key, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
-from runbook_support.runbook_child import Launcher
-from runbook_support.runbook_console import Console
-from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
+from holdfast_ops import paths
+from holdfast_ops.runbook import drill_evidence, operator_key, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop, summary
+from holdfast_ops.runbook.runbook_child import Launcher
+from holdfast_ops.runbook.runbook_console import Console
+from holdfast_ops.runbook.runbook_record import HIDDEN, Phase, Task, now, without_secrets
+from holdfast_ops.version import commit
 
 #: Parses a play's name into its phase number and title: "5 Switch: DNS" gives 5 and "Switch".
 PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")

@@ -1,4 +1,4 @@
-"""Makes inventories/lab an alias of the inventory that bin/lab generates. The logic is in cli/holdfast_cli/lab/inventory.py."""
+"""Makes inventories/lab an alias of the inventory that bin/lab generates. The logic is in lib/holdfast_ops/lab/inventory.py."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ author: Holdfast
 """
 
 import os
-import sys
+import runpy
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -21,11 +21,11 @@ from ansible.plugins.inventory import BaseInventoryPlugin
 from ansible.plugins.loader import inventory_loader
 from ansible.vars.plugins import get_vars_from_path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli import paths
-from holdfast_cli.lab import inventory as lab_inventory
-from holdfast_cli.lab import migration
+from holdfast_ops import paths
+from holdfast_ops.lab import inventory as lab_inventory
+from holdfast_ops.lab import migration
 
 
 class InventoryModule(BaseInventoryPlugin):

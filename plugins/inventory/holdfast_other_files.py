@@ -1,4 +1,4 @@
-"""Stops Ansible from parsing non-inventory files as inventories. The rules are in cli/holdfast_cli/deploy/inventory_files.py."""
+"""Stops Ansible from parsing non-inventory files as inventories. The rules are in lib/holdfast_ops/inventory/inventory_files.py."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ author: Holdfast
 """
 
 import os
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
@@ -19,9 +19,9 @@ from ansible.errors import AnsibleParserError
 from ansible.inventory.manager import IGNORED
 from ansible.plugins.inventory import BaseInventoryPlugin
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli.deploy.inventory_files import may_be_source
+from holdfast_ops.inventory.inventory_files import may_be_source
 
 
 def has_source(path: Path) -> bool:

@@ -1,4 +1,4 @@
-"""Describes the inventory's checkout, and compares it with the one that was deployed. The logic is in cli/holdfast_cli/checkout.py."""
+"""Describes the inventory's checkout, and compares it with the one that was deployed. The logic is in lib/holdfast_ops/checkout.py."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ EXAMPLES = """
 description: "{{ lookup('checkout', inventory_dir) }}"
 """
 
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli import checkout
+from holdfast_ops import checkout
 
 
 class LookupModule(LookupBase):

@@ -15,8 +15,8 @@ backup_risk: "{{ lookup('recovery_kit', 'site').risk }}"
 """
 
 import re
+import runpy
 import shlex
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -25,13 +25,14 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.lookup import LookupBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli.deploy import inventory_archive, repository
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import PATH, keys
-from holdfast_cli.vault.file import Vault
-from holdfast_cli.version import commit
+import holdfast_repository as repository
+from holdfast_ops.errors import Problem
+from holdfast_ops.inventory import inventory_archive
+from holdfast_ops.vault import PATH, keys
+from holdfast_ops.vault.file import Vault
+from holdfast_ops.version import commit
 
 #: Variables that name a file on the control machine, which may lie outside the inventory.
 REFERENCED = (

@@ -1,4 +1,4 @@
-"""Checks that a deployment brings back no revoked token. The logic is in cli/holdfast_cli/vault."""
+"""Checks that a deployment brings back no revoked token. The logic is in lib/holdfast_ops/vault."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ EXAMPLES = """
 problem: "{{ lookup('token_check', inventory_dir, tokens=app_api_tokens, deployed=records, reinstated=[]) }}"
 """
 
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import PATH, explain, keys, leftovers, revocations
+from holdfast_ops.errors import Problem
+from holdfast_ops.vault import PATH, explain, keys, leftovers, revocations
 
 
 class LookupModule(LookupBase):

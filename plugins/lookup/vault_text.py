@@ -1,4 +1,4 @@
-"""Reads a vault file for playbooks/secrets.yml. The logic is in cli/holdfast_cli/vault."""
+"""Reads a vault file for playbooks/secrets.yml. The logic is in lib/holdfast_ops/vault."""
 
 from __future__ import annotations
 
@@ -35,18 +35,18 @@ _raw:
   elements: str
 """
 
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.plugins.lookup import LookupBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import explain, keys, leftovers
-from holdfast_cli.vault.file import Vault
+from holdfast_ops.errors import Problem
+from holdfast_ops.vault import explain, keys, leftovers
+from holdfast_ops.vault.file import Vault
 
 
 class LookupModule(LookupBase):

@@ -10,14 +10,14 @@ description: Ansible's linear strategy, run over Mitogen's connections where Mit
 author: Holdfast
 """
 
-import sys
+import runpy
 from pathlib import Path
 
 from ansible import constants
 from ansible.plugins.strategy.linear import StrategyModule
 from ansible.utils.display import Display
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
 import ansible_patches
 

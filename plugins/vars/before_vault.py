@@ -13,7 +13,7 @@ author: Holdfast
 
 import functools
 import os
-import sys
+import runpy
 from pathlib import Path
 from typing import Any
 
@@ -22,14 +22,13 @@ from ansible.parsing.vault import VaultSecret
 from ansible.plugins.vars import BaseVarsPlugin
 from ansible.utils.display import Display
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
 from ansible_patches import vault_masking
-from holdfast_cli import paths
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import PATH, explain, keys, leftovers
-from holdfast_cli.vault.file import Vault
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.vault import PATH, explain, keys, leftovers
+from holdfast_ops.vault.file import Vault
 
 vault_masking.apply()
 

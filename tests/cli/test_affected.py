@@ -2,10 +2,10 @@
 
 import pytest
 from git_clones import commit, git
-from holdfast_cli import paths
 from holdfast_cli.dev import affected
 from holdfast_cli.dev.proofs import GROUPS
-from holdfast_cli.progress import Problem
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
 
 
 def test_the_areas_table_matches_existing_files_and_covers_every_proof_group():

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from git_clones import clone, commit, git
-from holdfast_cli import checkout
+from holdfast_ops import checkout
 
 LONG_AGO = {"GIT_COMMITTER_DATE": "2020-01-01T00:00:00Z"}
 

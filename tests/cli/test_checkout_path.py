@@ -24,7 +24,7 @@ def checkout(tmp_path):
     """A checkout at an unusual path, with its own virtualenv that shares the real checkout's packages."""
     place = tmp_path / "Jürgen's 100% Büro" / "holdfast"
     place.mkdir(parents=True)
-    for name in ("ansible.cfg", "bin", "cli", "inventories", "playbooks", "plugins", "roles"):
+    for name in ("ansible.cfg", "app", "bin", "cli", "inventories", "lib", "playbooks", "plugins", "roles"):
         (place / name).symlink_to(ROOT / name)
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", place / ".venv"], check=True)
     [packages] = (place / ".venv/lib").glob("*/site-packages")

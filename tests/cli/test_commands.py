@@ -8,10 +8,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from holdfast_cli import paths
 from holdfast_cli.deploy import main as deploy
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab import main as lab
+from holdfast_ops import paths
 from loaded_ansible import ROOT
 
 

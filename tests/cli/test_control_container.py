@@ -27,7 +27,7 @@ esac
 def checkout(tmp_path, monkeypatch):
     """A minimal checkout without holdfast_cli: the launchers must not need that package before the container starts."""
     root = tmp_path / "checkout"
-    for name in ("bin", "cli/control_container"):
+    for name in ("bin", "cli/control_container", "lib"):
         shutil.copytree(ROOT / name, root / name)
     (root / "pyproject.toml").touch()
     (root / ".lab/deployment").mkdir(parents=True)

@@ -17,11 +17,12 @@ from loaded_ansible import ROOT
 sys.path.insert(0, str(ROOT / "molecule/tests"))
 
 import regions
-from holdfast_cli import paths, playbook, progress, smoke_test
+from holdfast_cli import playbook, progress, smoke_test
 from holdfast_cli.dev import drill_numbers, drills
 from holdfast_cli.lab import drill as lab_drill
 from holdfast_cli.lab import hosts, machine
-from holdfast_cli.progress import Problem
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
 from runbook_stage import Stage
 
 

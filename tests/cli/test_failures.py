@@ -8,10 +8,13 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from holdfast_cli import paths, playbook
+from holdfast_cli import playbook
 from holdfast_cli.deploy import ssh
-from holdfast_cli.lab import hosts, inventory, machine
-from holdfast_cli.progress import Problem, Report, answered
+from holdfast_cli.lab import hosts, machine
+from holdfast_cli.progress import Report, answered
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.lab import inventory
 from missing_programs import require
 from programs import write_program
 
@@ -40,7 +43,7 @@ def test_bin_test_without_root_suggests_sudo(mode):
     require("apt-get")
     with tempfile.TemporaryDirectory() as name:  # not tmp_path, which only its owner can enter
         place = Path(name)
-        for directory in ("bin", "cli"):
+        for directory in ("bin", "cli", "lib", "roles/_common"):
             shutil.copytree(paths.ROOT / directory, place / directory)
         for file in ("pyproject.toml", ".gitignore"):
             shutil.copy(paths.ROOT / file, place)

@@ -7,7 +7,7 @@ import textwrap
 
 import pytest
 from holdfast_cli.deploy.kit_page import parse, render, typos
-from holdfast_cli.progress import Problem
+from holdfast_ops.errors import Problem
 
 NOISE = base64.b64encode(random.Random(1).randbytes(301)).decode()
 KIT = {

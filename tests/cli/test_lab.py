@@ -8,8 +8,9 @@ from pathlib import Path
 
 import loaded_ansible
 import pytest
-from holdfast_cli import paths, playbook, progress, smoke_test
+from holdfast_cli import playbook, progress, smoke_test
 from holdfast_cli.lab import delay, edges, hosts, machine, main, rollout
+from holdfast_ops import paths
 from loaded_ansible import ROOT
 
 

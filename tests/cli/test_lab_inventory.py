@@ -14,7 +14,9 @@ from loaded_ansible import ROOT
 from programs import succeeded
 
 HOSTS = ["a1,{}.11,east,a", "b1,{}.12,east,b", "c1,{}.13,east,c", "dr1,{}.14,west,d", "ops1,{}.15"]
-IMPORTS = "from holdfast_cli.lab import hosts, inventory, secrets_files; from holdfast_cli.progress import Report; "
+IMPORTS = (
+    "from holdfast_cli.lab import hosts, secrets_files; from holdfast_ops.lab import inventory; from holdfast_cli.progress import Report; "
+)
 CREATE = "inventory.write(); print(secrets_files.make(Report('test', 1)))"
 
 
@@ -23,7 +25,7 @@ class Checkout:
         self.root, self.state = root, root / ".lab"
         self.deployment = self.state / "deployment"
         self.vault = self.deployment / "group_vars/all/vault.yml"
-        for name in ("bin", "cli", "plugins", "inventories/lab"):
+        for name in ("bin", "cli", "lib", "plugins", "inventories/lab"):
             shutil.copytree(ROOT / name, root / name)
         for name in (".venv", "app", "playbooks", "runbooks", "roles", "pyproject.toml"):
             (root / name).symlink_to(ROOT / name)

@@ -5,8 +5,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from holdfast_cli import paths
 from holdfast_cli.dev import lint
+from holdfast_ops import paths
 
 
 @pytest.mark.parametrize(

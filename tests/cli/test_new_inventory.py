@@ -7,8 +7,9 @@ import sys
 
 import pytest
 import yaml
-from holdfast_cli.deploy import decisions, given_secrets, init
-from holdfast_cli.progress import Problem
+from holdfast_cli.deploy import given_secrets, init
+from holdfast_ops.errors import Problem
+from holdfast_ops.inventory import decisions
 from init_arguments import OPTIONS, STANDBY, ZONES, arguments
 from loaded_ansible import ROOT
 from monitoring_files import run_tool

@@ -4,8 +4,9 @@ import subprocess
 import sys
 
 import pytest
-from holdfast_cli import paths, progress
+from holdfast_cli import progress
 from holdfast_cli.lab import machine
+from holdfast_ops import paths
 from loaded_ansible import ROOT
 from programs import write_program
 

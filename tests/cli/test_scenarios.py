@@ -1,9 +1,9 @@
 """No Molecule scenario is silently skipped: a scenario runs only if it is named, and Molecule passes one that has no tests."""
 
 import yaml
-from holdfast_cli import paths
 from holdfast_cli.dev import proofs, tests
 from holdfast_cli.dev.commands import ROLE_SCENARIOS, molecule
+from holdfast_ops import paths
 
 SCENARIOS = {file.parent.name: yaml.safe_load(file.read_text()) for file in paths.ROOT.glob("molecule/*/molecule.yml")}
 

@@ -4,8 +4,8 @@ import os
 import subprocess
 
 import pytest
-from holdfast_cli import paths
 from holdfast_cli.lab import hosts, snapshot
+from holdfast_ops import paths
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,9 @@ import subprocess
 import sys
 
 import pytest
-from holdfast_cli import paths, progress
+from holdfast_cli import progress
 from holdfast_cli.dev import affected, programs, proofs, results, tests
+from holdfast_ops import paths
 
 
 @pytest.fixture(autouse=True)

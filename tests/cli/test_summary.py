@@ -1,7 +1,7 @@
 """The figures in a run's summary."""
 
 import pytest
-from holdfast_cli import summary
+from holdfast_ops.runbook import summary
 
 
 @pytest.mark.parametrize(

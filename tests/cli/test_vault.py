@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 from git_clones import clone, commit, git
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import PATH, leftovers, pipe, revocations
-from holdfast_cli.vault.file import Vault
-from holdfast_cli.vault.keys import Key
+from holdfast_ops.errors import Problem
+from holdfast_ops.vault import PATH, leftovers, pipe, revocations
+from holdfast_ops.vault.file import Vault
+from holdfast_ops.vault.keys import Key
 
 DEV, PROD = Key(b"development", "dev"), Key(b"production", "prod")
 

@@ -8,7 +8,7 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 from holdfast_cli.deploy import site
-from holdfast_cli.progress import Problem
+from holdfast_ops.errors import Problem
 from host_variables import add_vault
 from own_host import PATH
 from programs import succeeded

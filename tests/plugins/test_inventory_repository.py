@@ -3,7 +3,7 @@
 import pytest
 from git_clones import clone, commit, git
 from holdfast_cli.deploy import init
-from holdfast_cli.deploy.inventory_archive import Archive
+from holdfast_ops.inventory.inventory_archive import Archive
 from init_arguments import ZONES, arguments
 from loaded_ansible import playbook
 from programs import succeeded, write_program

@@ -11,17 +11,11 @@ import sys
 import pytest
 from ansible.parsing.splitter import parse_kv
 from holdfast.escaping import printable
+from holdfast_ops.runbook import evidence_text, extra_vars, runbook_arguments
 from loaded_ansible import playbook
-from role_modules import load
 from runbook_stage import RUNBOOK_ARGUMENTS, Stage
 from runs import ROOT, Runs
 
-sys.path.insert(0, str(ROOT / "plugins"))
-
-from holdfast_cli.deploy import extra_vars
-from runbook_support import runbook_arguments
-
-TEXT = load("evidence", "evidence_text", "filter_plugins")
 #: A runbook that saves the arguments as a task sees them. It then fails, so that the test can check `reason` during the rollback.
 RUNBOOK = """
 - name: 1 Open
@@ -113,7 +107,7 @@ def test_correctly_quoted_arguments_are_unchanged(typed):
 
 @pytest.mark.parametrize("text", ["east", "cart 17", 'it\'s "x" $HOME; `id`', "AD\\nina@pc", "{{ 7", "a\u202eb\u2028", "ключ"])
 def test_a_printed_option_survives_the_shell_and_ansible(text):
-    option = TEXT.evidence_option(text, "confirm")
+    option = evidence_text.evidence_option(text, "confirm")
     words = subprocess.run(["sh", "-c", f"printf '%s\\0' -e {option}"], capture_output=True, text=True, check=True).stdout.split("\0")
     assert option.isprintable() and as_ansible_reads(words) == {"confirm": text}
 
@@ -124,7 +118,7 @@ def test_a_key_can_be_pasted_as_compare_prints_it():
 
 
 def test_the_plan_shows_no_invisible_character():
-    assert TEXT.evidence_printable([{"key": "ключ\u202e", "keys": 1}]) == [{"key": "ключ\\u202e", "keys": 1}]
+    assert evidence_text.evidence_printable([{"key": "ключ\u202e", "keys": 1}]) == [{"key": "ключ\\u202e", "keys": 1}]
 
 
 @pytest.mark.parametrize(

@@ -178,8 +178,9 @@ def test_a_runbook_is_refused_without_the_callback_plugin(tmp_path):
 @pytest.mark.long
 def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
-    shutil.copytree(ROOT / "plugins", tmp_path / "open/plugins")
-    (tmp_path / "open/cli").symlink_to(ROOT / "cli")
+    for name in ("lib", "plugins", "roles/_common"):
+        shutil.copytree(ROOT / name, tmp_path / "open" / name)
+    (tmp_path / "open/app").symlink_to(ROOT / "app")
     gate = tmp_path / "open/plugins/ansible_patches/runbook_gate.py"
     gate.write_text(gate.read_text().replace("if self._shut:", "if False:"))
     assert "if False:" in gate.read_text()

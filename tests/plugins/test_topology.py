@@ -1,14 +1,13 @@
 """The topology lookup gives the same result for every inventory format, and names the host and variable at fault in a bad one."""
 
 import json
-import runpy
 
 import pytest
 import yaml
 from ansible.errors import AnsibleError
+from holdfast_ops.topology import Topology
 from loaded_ansible import ROOT, playbook
 
-Topology = runpy.run_path(str(ROOT / "plugins/lookup/topology.py"))["Topology"]
 EAST = {f"e{zone}": {"ansible_host": f"192.0.2.{zone}", "zone": zone, "node_number": number} for zone, number in ((3, 4), (1, 1), (2, 2))}
 WEST = {"w1": {"ansible_host": "198.51.100.1", "zone": 1}}
 GROUPS = {

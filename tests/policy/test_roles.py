@@ -118,8 +118,8 @@ def switches_and_numbers_may_be_text(root: Path) -> list[str]:
 def roles_stand_alone(root: Path) -> list[str]:
     violations = []
     for role in roles(root):
-        if (role / "meta/main.yml").is_file() and (load(role / "meta/main.yml") or {}).get("dependencies"):
-            violations.append(f"{role.name}: depends on other roles through meta")
+        if (role / "meta/main.yml").is_file() and (load(role / "meta/main.yml") or {}).get("dependencies") != ["_common"]:
+            violations.append(f"{role.name}: must depend on _common alone")
         for path in sorted(role.rglob("*")):
             if path.suffix in (".yml", ".j2") and re.search(r"\bgroups\s*(\[|\.)|\bhostvars\s*(\[|\.)", path.read_text()):
                 violations.append(f"{role.name}: {path.name} reads the inventory's groups or other hosts' variables")

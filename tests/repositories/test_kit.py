@@ -16,11 +16,11 @@ import pytest
 import yaml
 from backup_host import Host
 from holdfast_cli.deploy import init
+from holdfast_ops import checklist
 from host_variables import add_vault
 from init_arguments import ZONES, arguments
 from loaded_ansible import ROOT, playbook
 from programs import succeeded, write_program
-from role_modules import load_file
 from servers import served
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
@@ -34,7 +34,7 @@ STORE, CHECK = (
 def roles_without_apt(place: Path) -> dict[str, str]:
     shutil.copytree(ROOT / "roles/backup", place / "roles/backup")
     (place / "roles/backup/tasks/restic.yml").write_text("[]\n")
-    return {"ANSIBLE_ROLES_PATH": str(place / "roles")}
+    return {"ANSIBLE_ROLES_PATH": f"{place}/roles:{ROOT}/roles"}
 
 
 def files(directory: Path) -> dict[str, bytes]:
@@ -77,7 +77,7 @@ class Operator:
         restic = [self.place / "programs/holdfast-restic", self.place / "etc/restic", "--no-lock", "snapshots", "--json", "--latest=1"]
         done = subprocess.run(restic, capture_output=True, text=True, env=os.environ | {"CACHE_DIRECTORY": f"{self.place}/cache"})
         listed = {"rc": done.returncode, "stdout": done.stdout, "stderr": done.stderr}
-        return [item["passed"] for item in load_file("roles/verify/filter_plugins/verify.py").recovery_items(status, listed)]
+        return [item["passed"] for item in checklist.recovery_items(status, listed)]
 
     def run_cli(self, home: str, *words: str) -> subprocess.CompletedProcess[str]:
         env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {"HOME": str(self.place / home)}

@@ -39,7 +39,7 @@ class LostRegion:
         self.region.collect()
         write_program(self.east.place / "holdfast", '#!/bin/sh\nexec docker exec app_cp_1 holdfast "$@"\n')
         for role, entries in STUBBED.items():
-            shutil.copytree(ROOT / "roles" / role, root / "roles" / role, ignore=shutil.ignore_patterns("meta"))
+            shutil.copytree(ROOT / "roles" / role, root / "roles" / role, ignore=shutil.ignore_patterns("argument_specs.yml"))
             for entry in entries:
                 (root / f"roles/{role}/tasks/{entry}.yml").write_text("[]\n")
         for folder in ("runbooks", "playbooks"):

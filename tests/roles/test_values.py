@@ -70,9 +70,8 @@ def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str],
     loader.set_basedir(str(ROOT / "playbooks"))
     inventory = InventoryManager(loader=loader, sources=[str(place / "hosts.yml")])
     context = {}
+    filter_loader.add_directory(str(ROOT / "roles/_common/filter_plugins"))
     for role in roles(ROOT):
-        if (role / "filter_plugins").is_dir():
-            filter_loader.add_directory(str(role / "filter_plugins"))
         context |= loader.load_from_file(str(role / "defaults/main.yml"), trusted_as_template=True) or {}
     variables = VariableManager(loader=loader, inventory=inventory)
     context |= variables.get_vars(host=inventory.get_host(HOST)) | {"hostvars": HostVars(inventory, variables, loader)}

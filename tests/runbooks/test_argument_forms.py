@@ -2,14 +2,13 @@
 
 import json
 import re
-import runpy
 import shlex
 from datetime import UTC, datetime
 
 import pytest
+from holdfast_ops.runbook.argument_forms import FILTERS
 from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage
 
-FILTERS = runpy.run_path(str(ROOT / "roles/evidence/filter_plugins/argument_forms.py"))["FilterModule"]().filters()
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
 RUN = "20260501T101459Z-restore_region"
 

@@ -25,9 +25,8 @@ def use_real_tasks(stage, role, *task_files):
     place, source = stage.place / "roles" / role, ROOT / "roles" / role
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
-    for plugins in ("filter_plugins", "library"):
-        if (source / plugins).exists() and not (place / plugins).exists():
-            (place / plugins).symlink_to(source / plugins)
+    if (source / "library").exists() and not (place / "library").exists():
+        (place / "library").symlink_to(source / "library")
     for name in task_files:
         shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
 

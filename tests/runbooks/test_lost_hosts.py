@@ -79,7 +79,7 @@ class NameServers:
     def __init__(self, place, port):
         self.place, self.port = place, port
         role = place / "roles/dns_failover"
-        shutil.copytree(ROOT / "roles/dns_failover", role, ignore=shutil.ignore_patterns("meta"))
+        shutil.copytree(ROOT / "roles/dns_failover", role, ignore=shutil.ignore_patterns("argument_specs.yml"))
         for name, task in {
             "observe": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
             "observe_there": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},

@@ -4,13 +4,12 @@ import json
 import shutil
 
 import pytest
+from holdfast_ops.region import plan
 from programs import write_program
 from real_regions import NAMES, program, regions, ssh, wait_for
-from role_modules import load
 from runbook_stage import ROOT, Stage
 
 __all__ = ["regions", "ssh"]  # fixtures
-region = load("region", "region", "filter_plugins")
 REAL = ("opening", "closed", "open", "fence")
 
 
@@ -70,5 +69,5 @@ def test_an_active_region_behind_a_partition_is_not_fenced(regions, stage, ssh):
     assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "above east's epoch, which west cannot see"
     assert regions.west.states() == ["member"] * 3 and regions.east.guard("db_g1")["region_epoch"] == "50"
     regions.cut_regions(False)
-    assert region.region_serves(regions.west.region("status")[1], "east") == [], "the next step, dr_follow.yml, would pass its preflight"
+    assert plan.region_serves(regions.west.region("status")[1], "east") == [], "the next step, dr_follow.yml, would pass its preflight"
     assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "east's unreplicated writes can be listed"

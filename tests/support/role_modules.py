@@ -1,17 +1,24 @@
-"""Import a role's module or filter plugin, with the role's module_utils on the import path as under Ansible."""
+"""Roles' code in tests: modules, with module_utils on the import path as under Ansible, and the shared role for copies of roles."""
 
 import importlib.machinery
 import importlib.util
+import shutil
+from pathlib import Path
 from types import ModuleType
 
 import ansible.module_utils
 from runs import ROOT
 
+ansible.module_utils.__path__ += map(str, ROOT.glob("roles/*/module_utils"))
+
+
+def copy_common(roles: Path) -> None:
+    """Give a directory of copied roles what they depend on: role _common and the library."""
+    shutil.copytree(ROOT / "roles/_common", roles / "_common")
+    roles.with_name("lib").symlink_to(ROOT / "lib")
+
 
 def load(role: str, name: str, kind: str = "library") -> ModuleType:
-    shared = str(ROOT / f"roles/{role}/module_utils")
-    if shared not in ansible.module_utils.__path__:
-        ansible.module_utils.__path__.append(shared)
     return load_file(f"roles/{role}/{kind}/{name}.py")
 
 

@@ -25,7 +25,7 @@ def load(path: Path) -> Any:
 
 
 def roles(root: Path) -> list[Path]:
-    return sorted(path for path in (root / "roles").iterdir() if path.is_dir())
+    return sorted(path for path in (root / "roles").iterdir() if path.is_dir() and path.name != "_common")
 
 
 def tasks(listed: Any) -> Iterator[dict[str, Any]]:

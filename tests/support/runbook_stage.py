@@ -14,6 +14,7 @@ from typing import Any
 
 import yaml
 from loaded_ansible import ROOT, playbook
+from role_modules import copy_common
 from role_sources import tasks
 
 CONCURRENT_RUNS = 2
@@ -230,7 +231,7 @@ class Stage:
         for name in ("tasks/reach.yml", "tasks/answers.yml", "vars/main.yml"):
             (roles / "region" / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
-        shutil.copytree(ROOT / "roles/versions/filter_plugins", roles / "versions/filter_plugins")
+        copy_common(roles)
         used = {entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)}
         used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe", "dns_failover/observe_there"}
         for role, entry in (one.split("/") for one in sorted(used)):

@@ -150,7 +150,7 @@ def test_a_quick_run_with_rtt_includes_the_round_trips_in_its_latencies() -> Non
 
 @pytest.mark.long
 def test_the_benchmark_fails_if_writes_are_acknowledged_without_an_audit_line(tmp_path: Path) -> None:
-    for part in ("app/src", "roles"):
+    for part in ("app/src", "lib", "roles"):
         shutil.copytree(ROOT / part, tmp_path / part)
     template = tmp_path / "roles/edge/templates/haproxy.cfg.j2"
     one_key = "{ path_end 0007 } !{ path_beg /v1/ }"

@@ -15,7 +15,7 @@ from pki import authority, certificate
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "cli"))
 
 from holdfast_cli.dev import drill_keys
-from holdfast_cli.progress import Problem
+from holdfast_ops.errors import Problem
 
 COUNT = 5000
 

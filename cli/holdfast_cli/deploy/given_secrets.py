@@ -5,8 +5,8 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from .decisions import RECEIVERS
-from .team import variable_files
+from holdfast_ops.inventory.decisions import RECEIVERS
+from holdfast_ops.inventory.team import variable_files
 
 QUESTIONS = {
     "vault_backup_s3_key_id": "Access key ID for the S3 bucket",

@@ -3,7 +3,6 @@
 import argparse
 import contextlib
 import itertools
-import json
 import re
 import shutil
 import sys
@@ -12,11 +11,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from .. import paths
-from ..progress import Problem
-from . import decisions, team
-from .decisions import Decisions, Host
-from .inventory_files import GIT_FILES
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.inventory import decisions, team
+from holdfast_ops.inventory.decisions import Decisions, Host
+from holdfast_ops.inventory.hosts_file import TOKEN_LIMIT, state_variable, text
+from holdfast_ops.inventory.inventory_files import GIT_FILES
 
 #: (option, parser, prompt)
 QUESTIONS: list[tuple[str, Callable[[str], Any], str]] = [
@@ -37,18 +37,9 @@ HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
 BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
 STRETCHED = "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
-#: Words that YAML parses as a boolean or null unless they are quoted.
-YAML_KEYWORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
-#: The rate limit for tokens. It is written into new inventories instead of being a role default, so that existing deployments keep their
-#: limits.
-TOKEN_LIMIT = "app_token_rate_limits: 60000 per minute  # for each token without a limit of its own"  # noqa: S105
-ACCESS = {
-    "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
-    "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
-}
 
 
 def main(arguments: list[str], name: str) -> int:
@@ -95,16 +86,10 @@ def _claim_state_directory(folder: Path, name: str) -> str:
     return f"~/{state.name}"
 
 
-def _state_variable(state: str) -> str:
-    """The production_state_dir setting. It looks up $HOME at run time, because operators share the inventory."""
-    value = re.sub("^~/", "{{ lookup('ansible.builtin.env', 'HOME') }}/", state)
-    return f"production_state_dir: {json.dumps(value, ensure_ascii=False)}"
-
-
 def _copy_example(folder: Path, state: str) -> None:
     shutil.copytree(paths.ROOT / "inventories" / "production", folder, dirs_exist_ok=True)
     settings = folder / "group_vars/all/production.yml"
-    settings.write_text(re.sub("(?m)^production_state_dir: .*", lambda _: _state_variable(state), settings.read_text()))
+    settings.write_text(re.sub("(?m)^production_state_dir: .*", lambda _: state_variable(state), settings.read_text()))
     service = folder / "group_vars/zones/app.yml"
     service.write_text(service.read_text().replace(f"# {TOKEN_LIMIT}", TOKEN_LIMIT))
 
@@ -185,84 +170,3 @@ def _ask_hosts() -> list[Host]:
             answer = _ask(PUBLIC.format(name=answer.name, address=answer.address), partial(decisions.with_public_address, answer))
         found.append(answer)
     return decisions.hosts(found)
-
-
-def text(answers: Decisions, state: str, playbook_command: str) -> str:
-    """Render hosts.yml. It does not depend on key order or the directory's name: tools reorder keys, and people rename directories."""
-    zones = [host for host in answers.hosts if host.zone]
-    regions = list(dict.fromkeys(host.region for host in zones))
-    operations = next((host for host in answers.hosts if not host.zone), zones[0])
-    # One monitor and name server per region, so that monitoring and DNS survive the loss of either.
-    monitors = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
-    if answers.round_trip_ms and len(regions) == 1:
-        monitors = zones[:2]  # not the operations host, which may share a site with the other monitor
-    lines = [
-        "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
-        "all:",
-        "  children:",
-        "    zones:",
-        "      children:",
-    ]
-    for region in regions:
-        network = [f"          vars: {{private_network: {_yaml(region)}}}"] if answers.regions_apart else []
-        lines += [f"        region_{region}:", *network, "          hosts:"]
-        members = [host for host in zones if host.region == region]
-        numbers = {zone: number for number, zone in enumerate(sorted(host.zone for host in members), 1)}
-        lines += [
-            f"            {_yaml(host.name)}: {{{_addresses(host, answers)}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
-            for host in members
-        ]
-    in_main_region = f", private_network: {_yaml(regions[0])}" if answers.regions_apart else ""
-    own = "{}" if operations.zone else f"{{{_addresses(operations, answers)}{in_main_region}}}"
-    lines += [
-        f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # runs the registry and the backup server",
-        f"    monitors: {_members(monitors)}",
-    ]
-    if answers.domain and len(monitors) > 1:
-        lines.append(f"    name_servers: {_members(monitors)}  # delegate the domain to these hosts")
-    key = f", ansible_ssh_private_key_file: {_yaml(answers.key)}" if answers.key else ""
-    jump = f", ansible_ssh_common_args: {_yaml(f'-o ProxyJump={answers.jump_host}')}" if answers.jump_host else ""
-    lines += [
-        "    holdfast:",
-        "      children: {zones: {}, operations: {}}",
-        f"      vars: {{ansible_user: {_yaml(answers.user)}{key}{jump}}}",
-        "  vars:",
-        f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
-        f"    {_state_variable(state)}  # logs, tokens to hand out",
-        f"    {team.command_setting(playbook_command)}",
-        f"    public_domain: {_yaml(answers.domain)}",
-        f"    firewall_admin_networks: {json.dumps(answers.admins)}  # allowed to use SSH",
-        f"    served_networks: {json.dumps(answers.clients)}  # allowed to use the API",
-        f"    {TOKEN_LIMIT}",
-        f"    backup_repository: {_yaml(answers.backups or '{{ operations_repository }}')}",
-    ]
-    if answers.round_trip_ms:
-        lines.append(
-            f"    zone_round_trip_ms: {answers.round_trip_ms}  # the slowest between two sites; sets timeouts and the latency alert"
-        )
-    if answers.backups:
-        lines.append(f"    backup_access: {ACCESS[answers.backups.partition(':')[0]]}")
-    if to := answers.alerts:
-        config = f'{to.field}: "{{{{ {to.variable} }}}}", send_resolved: true'
-        lines.append(f"    monitoring_receivers: [{{name: critical, {to.integration}: [{{{config}}}]}}]  # gets warnings too")
-    return "\n".join(lines) + "\n"
-
-
-def _addresses(host: Host, answers: Decisions) -> str:
-    """A host's address variables, without those that equal their defaults."""
-    ssh = _yaml(host.ssh) if host.ssh else host.address if answers.jump_host else host.public or host.address
-    given = {"ansible_host": ssh, "address": host.address if host.address != ssh else "", "public_address": host.public}
-    return ", ".join(f"{name}: {value}" for name, value in given.items() if value)
-
-
-def _members(hosts: list[Host]) -> str:
-    return f"{{hosts: {{{', '.join(f'{_yaml(host.name)}: {{}}' for host in hosts)}}}}}"
-
-
-def _yaml(value: str) -> str:
-    """Format a YAML string, with JSON quoting where needed."""
-    return (
-        value
-        if re.fullmatch(r"[A-Za-z~/][\w./~@-]*", value) and not YAML_KEYWORDS.fullmatch(value)
-        else json.dumps(value, ensure_ascii=False)
-    )

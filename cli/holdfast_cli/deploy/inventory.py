@@ -11,15 +11,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .. import paths
-from ..playbook import ansible
-from ..progress import Problem
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem
+
 from ..smoke_test import Client, Edge
 from . import given_secrets, host_checks
 from .ssh import Way
 
 if TYPE_CHECKING:
-    from ..vault.keys import Key
+    from holdfast_ops.vault.keys import Key
 
 
 @dataclass(frozen=True)

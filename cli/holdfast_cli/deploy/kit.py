@@ -13,12 +13,16 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..progress import Problem
-from ..vault import pipe
-from ..version import commit
-from . import extra_vars, inventory_archive, repository, site, ssh
+import holdfast_repository as repository
+from holdfast_ops.errors import Problem
+from holdfast_ops.inventory import inventory_archive
+from holdfast_ops.inventory.inventory_archive import Archive
+from holdfast_ops.runbook import extra_vars
+from holdfast_ops.vault import pipe
+from holdfast_ops.version import commit
+
+from . import site, ssh
 from .inventory import evaluate, read_inventory
-from .inventory_archive import Archive
 from .kit_page import Kit, parse, render, typos
 
 NEXT = """Wrote {folder}: the inventory of {hosts}, backed up at {stored} by Holdfast {holdfast}.

@@ -10,9 +10,9 @@ import time
 import zlib
 from typing import NamedTuple
 
-from ..progress import Problem
-from ..version import commit
-from .repository import CREDENTIALS
+from holdfast_ops.errors import Problem
+from holdfast_ops.version import commit
+from holdfast_repository import CREDENTIALS
 
 HEADER = """\
 Holdfast recovery kit for {name}, printed on {date}.

@@ -11,11 +11,15 @@ import time
 from pathlib import Path
 from typing import NoReturn
 
-from .. import paths
-from ..playbook import COLLECTIONS, ansible, with_progress
-from ..progress import Problem, answered
-from ..version import version
-from . import extra_vars, init, kit, move_state, report, site, upkeep
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem
+from holdfast_ops.runbook import extra_vars
+from holdfast_ops.version import version
+
+from ..playbook import COLLECTIONS, with_progress
+from ..progress import answered
+from . import init, kit, move_state, report, site, upkeep
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
@@ -53,10 +57,9 @@ text, never a template."""
 
 #: The default vault password file, as in bin/vault-password.
 PASSWORD = Path.home() / ".holdfast-vault-password"
-#: Runs `token` in the virtual environment: it needs libraries and the service's code, which this process may lack. The first two arguments
-#: are import paths.
-WITH_LIBRARIES = """import sys; sys.path[:0] = sys.argv[1:3]
-from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[3], sys.argv[4:]))"""
+#: Runs `token` in the virtual environment: it needs libraries that this process may lack. The first argument is the import bootstrap.
+WITH_LIBRARIES = """import runpy, sys; runpy.run_path(sys.argv[1])
+from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[2], sys.argv[3:]))"""
 #: With these options ansible-playbook contacts no host, so no inventory is required.
 OFFLINE_OPTIONS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
 
@@ -108,7 +111,7 @@ def _run(words: list[str]) -> int:
     elif given.command == "report":
         return report.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "token":
-        _exec(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/cli", f"{paths.ROOT}/app/src", NAME, *rest])
+        _exec(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/lib/bootstrap.py", NAME, *rest])
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
     elif given.command == "fetch-inventory":

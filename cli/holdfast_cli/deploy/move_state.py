@@ -15,10 +15,14 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import paths, playbook
-from ..files import write_atomically
-from ..progress import Problem, Report
-from . import team, vault_options
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.files import write_atomically
+from holdfast_ops.inventory import team
+
+from .. import playbook
+from ..progress import Report
+from . import vault_options
 from .inventory import evaluate
 
 #: A script that exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. It runs in a subprocess, because

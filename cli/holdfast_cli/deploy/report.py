@@ -8,9 +8,9 @@ import tempfile
 from datetime import date
 from pathlib import Path
 
-from .. import paths
-from ..playbook import ansible
-from ..progress import Problem, last_lines
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem, last_lines
 
 ABOUT = "Write a period's drills, restore tests, incidents and gaps to recovery-FROM-TO.html and .json. Days are UTC, and inclusive."
 NOTES = "Other options, such as --ask-vault-pass, go to ansible-playbook. Exit code 3: the report was written, and the evidence has gaps."

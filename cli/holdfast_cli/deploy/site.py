@@ -14,8 +14,11 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from .. import checkout, paths, playbook, smoke_test
-from ..progress import Problem, Report
+from holdfast_ops import checkout, paths
+from holdfast_ops.errors import Problem
+
+from .. import playbook, smoke_test
+from ..progress import Report
 from . import given_secrets, host_checks, host_keys, ssh, ssh_failures
 from .inventory import Inventory, read_inventory
 from .ssh import Seen

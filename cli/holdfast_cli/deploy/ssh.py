@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..progress import Problem
+from holdfast_ops.errors import Problem
+
 from . import ssh_failures
 
 #: Timeouts for connecting, and for the whole command.

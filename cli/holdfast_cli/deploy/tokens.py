@@ -21,12 +21,13 @@ from typing import Any
 import yaml
 from holdfast.errors import SettingsError
 from holdfast.settings import ROLES, parse_tokens
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.files import write_atomically
+from holdfast_ops.vault import keys, leftovers, revocations
+from holdfast_ops.vault.file import Vault
 
-from .. import paths
-from ..files import write_atomically
-from ..progress import Problem, answered
-from ..vault import keys, leftovers, revocations
-from ..vault.file import Vault
+from ..progress import answered
 from . import vault_options, yaml_list
 from .inventory import evaluate
 

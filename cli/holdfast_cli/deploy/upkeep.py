@@ -11,7 +11,7 @@ import subprocess
 import sys
 from typing import NamedTuple
 
-from .. import paths
+from holdfast_ops import paths
 
 #: Health findings that do not stop upkeep: it resolves them itself, they are reminders of other routine work, or their cause is outside
 #: Holdfast.

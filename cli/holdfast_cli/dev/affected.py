@@ -12,47 +12,52 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from .. import paths
-from ..checkout import git
-from ..progress import Problem
+from holdfast_ops import paths
+from holdfast_ops.checkout import git
+from holdfast_ops.errors import Problem
+
 from .commands import ROLE_SCENARIOS
 from .proofs import GROUPS
 
-APP, CLI = "app/src/holdfast", "cli/holdfast_cli"
+APP, CLI, LIB = "app/src/holdfast", "cli/holdfast_cli", "lib/holdfast_ops"
 #: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches slashes. A file affects
 #: the groups of every row that it matches.
 AREAS = {
     "*.md docs LICENSE .* app/benchmarks app/tests/unit tests/policy tests/lint": "",
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
-    "roles playbooks runbooks plugins inventories cli bin tests .github docs/examples": "tooling",
+    "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
     "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
     f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip switch restore_region",
     f"{APP}/agent {APP}/region roles/witness": "auto_drills auto_quiet",
     f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
-    f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback plugins/runbook_support *drill*.py": "failover distance",
+    f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py": "failover distance",
     f"{APP}/backup roles/backup roles/restore* runbooks/restore_* playbooks/backup.yml": "backup restore_node restore_region",
     f"{APP}/compare {APP}/repair {APP}/slow roles/slow runbooks/heal_data.yml runbooks/find_slow.yml runbooks/open_region.yml": "repair",
     f"{APP}/health {APP}/telemetry roles/monitoring roles/exporters playbooks/health.yml": "monitoring node_faults other_faults",
     f"{APP}/server {CLI}/deploy/tokens.py": "tokens",
-    f"{CLI}/deploy {CLI}/vault {CLI}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
-    f"{CLI}/lab plugins": "newest",
-    "roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
-    "roles/data_format runbooks/switch_format.yml": "switch",
+    f"{CLI}/deploy {LIB}/inventory {LIB}/vault {LIB}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
+    f"{CLI}/lab {LIB}/lab {LIB}/topology.py {LIB}/filters.py lib/bootstrap.py plugins": "newest",
+    f"{LIB}/rollout roles/_common roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
+    "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
     + " molecule/shared molecule/tests/roles .config/molecule *role_host.py": "roles",
     f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",
-    f"{APP}/probe roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
-    "roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
+    f"{APP}/probe {LIB}/drill roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
+    f"{LIB}/checklist.py roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
+    f"{LIB}/region {LIB}/drill roles/_common": "failover second_faults switchover",
+    f"{LIB}/region/membership.py": "change_zones",
+    f"{LIB}/restore": "restore_node restore_region recover",
+    f"{LIB}/hosts": "team cloud update_hosts replace_host",
     "roles/acme": "acme",
-    "roles/pki plugins/certificate_signing.py runbooks/rotate_certificates.yml": "rotate_certificates year",
-    f"roles/rotation runbooks/rotate_secrets.yml {CLI}/vault": "rotate_secrets",
+    f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
+    f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",
     "roles/redis_node": "node_faults restore_node",
     "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": "change_zones replace_host",
-    "roles/network roles/firewall": "cloud",
-    f"roles/recovery runbooks/recover.yml {CLI}/deploy/kit*": "recover",
-    f"roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
+    f"{LIB}/topology.py roles/network roles/firewall": "cloud",
+    f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "recover",
+    f"{LIB}/rollout roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
     "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
     "roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
 }

@@ -1,6 +1,6 @@
 """The command lines that the stages and the proofs have in common."""
 
-from .. import paths
+from holdfast_ops import paths
 
 PYTHON = f"{paths.VENV}/bin/python"
 #: The tests outside app/ that can share one pytest process.

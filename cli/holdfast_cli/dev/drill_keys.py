@@ -4,7 +4,6 @@ import contextlib
 import os
 import secrets
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -12,15 +11,14 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
-from .. import paths, smoke_test
-from ..lab import edges, hosts
-from ..progress import Problem, Step
-
-sys.path.insert(0, str(paths.ROOT / "app" / "src"))
-
 from holdfast.nodes import scripts
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.versions import Tag
+from holdfast_ops.errors import Problem
+
+from .. import smoke_test
+from ..lab import edges, hosts
+from ..progress import Step
 
 #: Holds the number of keys loaded. It is written last, through the API.
 COUNT_KEY = "__drill:keys"

@@ -6,8 +6,10 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
+from holdfast_ops.errors import Problem
+
 from ..lab import drill, hosts
-from ..progress import Problem, Report, Step, answered
+from ..progress import Report, Step, answered
 from . import drill_keys, drill_numbers
 from .drill_numbers import Drill
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from fnmatch import fnmatch
 from pathlib import Path
 
-from .. import paths
+from holdfast_ops import paths
 
 #: Written before the checks were set up (commit e4aac50) and exempt from being added to them. Nothing joins this list.
 PREDATE_CHECKS = ("bin/lab", "plugins/strategy/mitogen_linear.py")

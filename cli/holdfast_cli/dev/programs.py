@@ -7,10 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from control_container import debian_release
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
 
-from .. import paths
 from ..lab import machine
-from ..progress import Problem, Report
+from ..progress import Report
 
 # Shared libraries that the unpacked programs need, with their packages.
 LIBRARIES = {

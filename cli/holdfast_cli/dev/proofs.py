@@ -5,7 +5,8 @@ Keep a group within 45 minutes on two cores. Split one that outgrows that.
 
 from typing import NamedTuple
 
-from .. import paths
+from holdfast_ops import paths
+
 from .commands import PYTHON, ROLE_SCENARIOS, TOOLING, molecule, pytest
 
 LAB = [PYTHON, f"{paths.ROOT}/bin/lab"]

@@ -5,8 +5,8 @@ import json
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from .. import paths
-from ..checkout import git
+from holdfast_ops import paths
+from holdfast_ops.checkout import git
 
 FILE = paths.LOGS / "results.jsonl"
 

@@ -10,8 +10,10 @@ import shutil
 import sys
 from pathlib import Path
 
-from .. import paths
-from ..lab import hosts, inventory, machine
+from holdfast_ops import paths
+from holdfast_ops.lab import inventory
+
+from ..lab import hosts, machine
 from ..progress import Report, answered
 
 LABEL = "io.holdfast.molecule"

@@ -14,9 +14,12 @@ from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
-from .. import paths, playbook
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem, last_lines
+
+from .. import playbook
 from ..lab import machine
-from ..progress import Problem, Report, Step, answered, explained, last_lines
+from ..progress import Report, Step, answered, explained
 from . import affected, lint, programs, proofs, results
 from .commands import TOOLING, molecule, pytest, tool
 

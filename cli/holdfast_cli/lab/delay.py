@@ -17,9 +17,10 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 import control_container
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
 
-from .. import paths
-from ..progress import Problem, Report
+from ..progress import Report
 from . import hosts, machine
 
 MAX_MS = 1000

@@ -13,10 +13,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .. import paths, playbook, smoke_test, summary
-from ..paths import DEPLOY, LAB
-from ..progress import Problem, Report, explained, last_lines
-from . import edges, hosts, inventory
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem, last_lines
+from holdfast_ops.lab import inventory
+from holdfast_ops.paths import DEPLOY, LAB
+from holdfast_ops.runbook import summary
+
+from .. import playbook, smoke_test
+from ..progress import Report, explained
+from . import edges, hosts
 
 EVIDENCE = paths.STATE / "evidence"
 #: Timeouts: for a busy edge to report ready, for a region to boot, and for a full resync of two million keys.
@@ -141,7 +147,7 @@ def runbook(report: Report, name: str, to: str, show: Callable[[str], None], **m
 def _run(report: Report, name: str, arguments: dict[str, object], show: Callable[[str], None], typed: str) -> Run:
     before = set(EVIDENCE.glob(f"*-{name}"))
     variables = {"reason": "a drill on the lab", **arguments}
-    command = [str(playbook.ansible("ansible-playbook")), f"runbooks/{name}.yml", "-i", str(paths.INVENTORY), "-e", json.dumps(variables)]
+    command = [str(ansible("ansible-playbook")), f"runbooks/{name}.yml", "-i", str(paths.INVENTORY), "-e", json.dumps(variables)]
     env = playbook.playbook_environment() | playbook.COLLECTIONS | playbook.with_progress(report.log_path)
     env["HOLDFAST_COMMAND"] = typed
     progress: list[str] = []

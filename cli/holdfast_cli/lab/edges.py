@@ -1,6 +1,8 @@
 """The lab's edges, and the client that talks to them."""
 
-from .. import paths, smoke_test
+from holdfast_ops import paths
+
+from .. import smoke_test
 from ..smoke_test import Client, Edge
 from .hosts import Lab
 

@@ -9,12 +9,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from control_container import IMAGE_VARIABLE, UNCONFINED
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem
+from holdfast_ops.lab import inventory
+from holdfast_ops.paths import LAB
 
-from .. import paths
-from ..paths import LAB
-from ..playbook import ansible, playbook_environment
-from ..progress import Problem, Report
-from . import inventory, machine
+from ..playbook import playbook_environment
+from ..progress import Report
+from . import machine
 
 LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"

@@ -14,10 +14,12 @@ import time
 from pathlib import Path
 
 from control_container import debian_release
+from holdfast_ops import failures, paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.paths import LAB
 
-from .. import failures, paths, unsupported_python
-from ..paths import LAB
-from ..progress import Problem, Report
+from .. import unsupported_python
+from ..progress import Report
 
 BASE_IMAGE = "debian:trixie-slim"
 #: The same mmdebstrap options as in roles/images.

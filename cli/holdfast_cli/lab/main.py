@@ -9,13 +9,16 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from .. import paths
-from ..paths import LAB
-from ..progress import Problem, Report, answered
-from ..version import version
+from holdfast_ops import paths
+from holdfast_ops.errors import Problem
+from holdfast_ops.lab import inventory, migration
+from holdfast_ops.paths import LAB
+from holdfast_ops.version import version
+
+from ..progress import Report, answered
 from . import delay as delays
 from . import drill as drills
-from . import edges, hosts, inventory, machine, migration, nodes, rollout, secrets_files, snapshot
+from . import edges, hosts, machine, nodes, rollout, secrets_files, snapshot
 from .secrets_files import MONITORING_PASSWORD
 
 

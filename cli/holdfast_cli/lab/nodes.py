@@ -6,8 +6,10 @@ import shlex
 import subprocess
 import time
 
-from ..paths import LAB
-from ..progress import Problem, Report
+from holdfast_ops.errors import Problem
+from holdfast_ops.paths import LAB
+
+from ..progress import Report
 from . import edges, hosts
 
 HEALTHY_SECONDS = 300

@@ -2,8 +2,9 @@
 
 import json
 
-from .. import paths
-from ..paths import LAB
+from holdfast_ops import paths
+from holdfast_ops.paths import LAB
+
 from ..playbook import COLLECTIONS, play, playbook_environment
 from ..progress import Report, Step
 from .hosts import Lab

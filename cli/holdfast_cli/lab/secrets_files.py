@@ -3,11 +3,14 @@
 import shutil
 from pathlib import Path
 
-from .. import paths
+from holdfast_ops import paths
+from holdfast_ops.environment import ansible
+from holdfast_ops.errors import Problem
+from holdfast_ops.lab import inventory
+
 from ..deploy.inventory import evaluate
-from ..playbook import COLLECTIONS, ansible, playbook_environment
-from ..progress import Problem, Report
-from . import inventory
+from ..playbook import COLLECTIONS, playbook_environment
+from ..progress import Report
 
 ROLES = ("read", "write", "admin")
 #: A copy of the vault's monitoring password, for logging in to the dashboards.

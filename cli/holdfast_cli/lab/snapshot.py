@@ -10,14 +10,16 @@ import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from .. import paths
+from holdfast_ops import paths
+from holdfast_ops.lab import inventory
+
 from ..progress import Report
-from . import hosts, inventory
+from . import hosts
 
 #: Everything that determines the result of a deployment, as glob patterns.
 SOURCES = (
     *("ansible.cfg", "requirements.txt", "app/*", "app/src/**/*", "inventories/lab/**/*", "playbooks/**/*", "plugins/**/*", "roles/**/*"),
-    *("cli/holdfast_cli/*", "cli/holdfast_cli/deploy/*", "cli/holdfast_cli/vault/*", "cli/holdfast_cli/lab/inventory.py"),
+    *("cli/holdfast_cli/*", "cli/holdfast_cli/deploy/*", "lib/**/*"),
 )
 #: Snapshots expire, because a lab restored from an older one would start with alerts about overdue daily jobs.
 MAX_AGE_SECONDS = 20 * 3600

@@ -1,7 +1,6 @@
 """Summarizes the output of `holdfast region replay` for the operator."""
 
 import json
-from typing import Any
 
 
 def drill_replay_summary(output: str) -> str:
@@ -24,6 +23,4 @@ def drill_replay_summary(output: str) -> str:
     return "; ".join(parts) + "."
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"drill_replay_summary": drill_replay_summary}
+FILTERS = {"drill_replay_summary": drill_replay_summary}

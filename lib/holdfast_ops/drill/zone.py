@@ -67,6 +67,4 @@ def drill_zone_plan(
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"drill_zone_plan": drill_zone_plan}
+FILTERS = {"drill_zone_plan": drill_zone_plan}

@@ -153,7 +153,6 @@ def distance(hosts: Hosts, measured: Mapping[str, Mapping[str, int]], declared: 
     return {}
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        filters = (address_problems, public_probes, public_verdict, ports, blocked, zone_peers, distance)
-        return {f"network_{each.__name__}": each for each in filters}
+FILTERS = {
+    f"network_{each.__name__}": each for each in (address_problems, public_probes, public_verdict, ports, blocked, zone_peers, distance)
+}

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import base64
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
@@ -56,6 +55,4 @@ def known_hosts_with(file: str, hosts: Iterable[tuple[str, list[str]]]) -> str:
     return "".join(f"{line}\n" for line in sorted(lines | {f"{name} {key}" for name, keys in reported.items() for key in keys}))
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"operator_keys": operator_keys, "known_hosts_with": known_hosts_with}
+FILTERS = {"operator_keys": operator_keys, "known_hosts_with": known_hosts_with}

@@ -71,6 +71,4 @@ def upkeep_replacement(
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"upkeep_replacement": upkeep_replacement}
+FILTERS = {"upkeep_replacement": upkeep_replacement}

@@ -1,13 +1,10 @@
 """Replaces public addresses by the private ones that a host behind the same NAT gateway must use."""
 
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 
 def dns_failover_routed(addresses: Iterable[str], routes: Mapping[str, str]) -> list[str]:
     return [routes.get(address, address) for address in addresses]
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"dns_failover_routed": dns_failover_routed}
+FILTERS = {"dns_failover_routed": dns_failover_routed}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Callable
 
 
 def ssh_networks(networks: list[str]) -> list[str]:
@@ -19,6 +18,4 @@ def ssh_networks(networks: list[str]) -> list[str]:
     return found
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Callable[[list[str]], list[str]]]:
-        return {"ssh_networks": ssh_networks}
+FILTERS = {"ssh_networks": ssh_networks}

@@ -41,6 +41,4 @@ def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any
     return {"hosts": hosts, "lines": lines, "there": list(todo), "goes_on": bool(begun), "rest": done}
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"upkeep_chosen": upkeep_chosen}
+FILTERS = {"upkeep_chosen": upkeep_chosen}

@@ -7,7 +7,7 @@ import re
 from collections import Counter
 from dataclasses import dataclass, replace
 
-from ..progress import Problem
+from ..errors import Problem
 
 LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 #: A region or zone name. It becomes part of group names, HAProxy server names and DNS records.

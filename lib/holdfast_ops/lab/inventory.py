@@ -7,10 +7,10 @@ import shlex
 from pathlib import Path
 
 from .. import paths
-from ..deploy import init
-from ..deploy.decisions import Decisions, Host
+from ..errors import Problem
 from ..files import write_atomically
-from ..progress import Problem
+from ..inventory import hosts_file
+from ..inventory.decisions import Decisions, Host
 
 #: Name -> (last octet of the address, region, zone).
 HOSTS = {
@@ -52,7 +52,7 @@ def hosts_text() -> str:
     hosts = [Host(name, f"{prefix}.{number}", region, zone) for name, (number, region, zone) in HOSTS.items()]
     answers = Decisions(hosts, USER, str(paths.SSH_KEY), domain="holdfast.test", admins=[f"{prefix}.1/32"], clients=["any"], backups="")
     typed = paths.INVENTORY if paths.INSTALLED else paths.shown(paths.INVENTORY)
-    return init.text(answers, str(paths.STATE), f"{paths.DEPLOY} <playbook> -i {shlex.quote(str(typed))}")
+    return hosts_file.text(answers, str(paths.STATE), f"{paths.DEPLOY} <playbook> -i {shlex.quote(str(typed))}")
 
 
 def write() -> None:

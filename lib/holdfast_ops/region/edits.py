@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import sys
 from collections import Counter
-from pathlib import Path
 from typing import Any
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
 
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
@@ -95,6 +91,4 @@ def region_edits(hosts: Hosts, changes_nodes: bool = False) -> list[str]:
     return refusals
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"region_edits": region_edits}
+FILTERS = {"region_edits": region_edits}

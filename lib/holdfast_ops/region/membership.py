@@ -116,6 +116,4 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"membership_plan": membership_plan}
+FILTERS = {"membership_plan": membership_plan}

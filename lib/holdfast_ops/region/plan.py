@@ -2,15 +2,6 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-from typing import Any
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
-
 from holdfast.region.plan import region_plan, region_serves
 
-
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"region_plan": region_plan, "region_serves": region_serves}
+FILTERS = {"region_plan": region_plan, "region_serves": region_serves}

@@ -2,7 +2,6 @@
 
 import json
 from collections import Counter
-from typing import Any
 
 
 def region_unreplicated(export: str, replay: str = "") -> dict[str, int]:
@@ -25,6 +24,4 @@ def region_unreplicated(export: str, replay: str = "") -> dict[str, int]:
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"region_unreplicated": region_unreplicated}
+FILTERS = {"region_unreplicated": region_unreplicated}

@@ -35,6 +35,4 @@ def restore_download(found: dict[str, Any], place: str, whole: bool) -> str:
     return shlex.join(["restore", found["snapshot"], f"--target={place}/{found['node']}.store", *patterns])
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"restore_outdated": restore_outdated, "restore_download": restore_download}
+FILTERS = {"restore_outdated": restore_outdated, "restore_download": restore_download}

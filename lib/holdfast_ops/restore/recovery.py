@@ -8,14 +8,10 @@ from __future__ import annotations
 
 import math
 import re
-import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from pathlib import Path
 from typing import Any
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
 
 from holdfast.nodes.guard import FENCED, VOTING
 from holdfast.nodes.status import majority
@@ -178,6 +174,4 @@ def _shown(moment: float) -> str:
     return datetime.fromtimestamp(moment, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        return {function.__name__: function for function in (recovery_progress, recovery_nodes, recovery_plan)}
+FILTERS = {function.__name__: function for function in (recovery_progress, recovery_nodes, recovery_plan)}

@@ -3,11 +3,7 @@
 from __future__ import annotations
 
 import re
-import sys
-from pathlib import Path
 from typing import Any
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
 
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
@@ -277,15 +273,13 @@ def _is_lifted(node: dict[str, Any], region: str, epoch: int) -> bool:
     return own and node["state"] != "fenced" and int(node["region_epoch"]) >= int(epoch)
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {
-            "restore_region_unfinished": restore_region_unfinished,
-            "restore_region_serves": restore_region_serves,
-            "restore_region_plan": restore_region_plan,
-            "restore_region_preview": restore_region_preview,
-            "restore_region_examples": restore_region_examples,
-            "restore_region_fenced": restore_region_fenced,
-            "restore_region_lifted": restore_region_lifted,
-            "restore_region_followed": restore_region_followed,
-        }
+FILTERS = {
+    "restore_region_unfinished": restore_region_unfinished,
+    "restore_region_serves": restore_region_serves,
+    "restore_region_plan": restore_region_plan,
+    "restore_region_preview": restore_region_preview,
+    "restore_region_examples": restore_region_examples,
+    "restore_region_fenced": restore_region_fenced,
+    "restore_region_lifted": restore_region_lifted,
+    "restore_region_followed": restore_region_followed,
+}

@@ -32,6 +32,4 @@ def app_version(compose_file: str) -> dict[str, Any]:
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, object]:
-        return {"app_version": app_version}
+FILTERS = {"app_version": app_version}

@@ -25,6 +25,4 @@ def cyclonedx(lines: list[str], name: str, image_id: str) -> dict[str, object]:
     }
 
 
-class FilterModule:
-    def filters(self) -> dict[str, object]:
-        return {"cyclonedx": cyclonedx}
+FILTERS = {"cyclonedx": cyclonedx}

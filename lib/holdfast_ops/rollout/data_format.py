@@ -23,6 +23,4 @@ def data_format_of(hosts: Sequence[Mapping[str, Any]], complete: bool, recorded:
     return NEWEST if complete else max(stored, recorded)
 
 
-class FilterModule:
-    def filters(self) -> dict[str, object]:
-        return {"data_format_of": data_format_of}
+FILTERS = {"data_format_of": data_format_of}

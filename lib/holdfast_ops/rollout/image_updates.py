@@ -46,6 +46,4 @@ def redis_series(output: str) -> str:
     return "".join(re.findall(r"(?m)^deb\tredis-server\t(?:\d+:)?(\d+\.\d+)", output))
 
 
-class FilterModule:
-    def filters(self) -> dict[str, object]:
-        return {"images_to_inspect": images_to_inspect, "image_updates": image_updates, "redis_series": redis_series}
+FILTERS = {"images_to_inspect": images_to_inspect, "image_updates": image_updates, "redis_series": redis_series}

@@ -141,6 +141,4 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
     return {}
 
 
-class FilterModule:
-    def filters(self) -> dict[str, object]:
-        return {name: found for name, found in globals().items() if name.startswith("versions_")}
+FILTERS = {name: found for name, found in globals().items() if name.startswith("versions_")}

@@ -1,18 +1,12 @@
 """Filters that normalize typed or pasted runbook arguments to the form that roles and hosts expect.
 
 Each filter returns what it does not recognize unchanged, so that the refusal can quote it.
-Roles that use these filters link to this file: a search path in ansible.cfg would be missing from users' own configurations.
 """
 
 from __future__ import annotations
 
 import re
-import sys
-from collections.abc import Callable
-from pathlib import Path
 from typing import Any
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
 
 from holdfast import moments
 
@@ -59,6 +53,4 @@ def run_name(given: object) -> str:
     return found[-1] if found else str(given)
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        return {function.__name__: function for function in (utc_timestamp, timestamp_error, duration_seconds, node_names, run_name)}
+FILTERS = {function.__name__: function for function in (utc_timestamp, timestamp_error, duration_seconds, node_names, run_name)}

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-SOURCE = Path(__file__).resolve().parents[2] / "app/src"
+SOURCE = Path(__file__).resolve().parents[3] / "app/src"
 #: How long a client may take to write its last lines.
 STOP_SECONDS = 5.0
 COMMAND_SECONDS = 300.0

@@ -24,6 +24,4 @@ def evidence_printable(value: Any) -> Any:
     return [evidence_printable(item) for item in value] if isinstance(value, list) else value
 
 
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"evidence_option": evidence_option, "evidence_printable": evidence_printable}
+FILTERS = {"evidence_option": evidence_option, "evidence_printable": evidence_printable}

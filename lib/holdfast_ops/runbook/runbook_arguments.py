@@ -9,14 +9,11 @@ from __future__ import annotations
 import datetime
 import re
 import shlex
-import sys
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
-
-from holdfast_cli.deploy import extra_vars
+from . import extra_vars
 
 SWITCHES = ("drill", "write", "reboot")
 BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)

@@ -18,7 +18,7 @@ import yaml
 
 from .runbook_child import Launcher, wait
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 PLAYBOOK, ROLLBACK_SECONDS, MODULE_SECONDS = "put_back.yml", 600, 90
 
 

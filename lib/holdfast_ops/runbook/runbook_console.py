@@ -12,7 +12,8 @@ import time
 from typing import Any
 
 from ansible import constants
-from holdfast_cli import summary
+
+from . import summary
 
 #: Without a terminal, as in CI, the status is printed after this long without output.
 QUIET_SECONDS = 15.0

@@ -13,9 +13,9 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.template import Templar
-from holdfast_cli.summary import Row
 
 from .runbook_console import lines
+from .summary import Row
 
 #: Actions whose message is written for the operator, and gives both cause and fix.
 CHECKS = re.compile(r"(ansible\.builtin\.)?(assert|fail)")

@@ -3,7 +3,7 @@
 Errors are `Problem`s, and never contain a secret. Every module but `pipe` needs Holdfast's Python environment.
 """
 
-from ..progress import Problem
+from ..errors import Problem
 
 #: The vault's path, relative to the inventory's directory.
 PATH = "group_vars/all/vault.yml"

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import yaml
 
+from ..errors import Problem
 from ..files import write_atomically
-from ..progress import Problem
 from .keys import Key, decrypt, for_new_vault
 
 STRING, NULL = "tag:yaml.org,2002:str", "tag:yaml.org,2002:null"

@@ -10,7 +10,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import AnsibleVaultFormatError, VaultLib, VaultSecret, get_file_vault_secret, parse_vaulttext_envelope
 
 from .. import paths
-from ..progress import Problem
+from ..errors import Problem
 
 SUPPLY = (
     "copy this inventory's password to ~/.holdfast-vault-password (holdfast-deploy only), set ANSIBLE_VAULT_PASSWORD_FILE to its path, "

@@ -9,7 +9,7 @@ from pathlib import Path
 from ansible.parsing.dataloader import DataLoader
 
 from ..checkout import git
-from ..progress import Problem
+from ..errors import Problem
 from . import PATH
 from .file import Vault
 from .keys import Key

@@ -9,8 +9,8 @@ import sys
 from typing import Literal
 
 from .. import paths
-from ..playbook import ansible
-from ..progress import Problem, last_lines
+from ..environment import ansible
+from ..errors import Problem, last_lines
 
 REJECTED = 3
 
@@ -21,8 +21,8 @@ class Rejected(Problem):
 
 def run(verb: Literal["encrypt", "decrypt"], data: bytes, password: bytes) -> bytes:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
-    environment |= {"PYTHONPATH": f"{paths.ROOT}/cli", "ANSIBLE_CONFIG": f"{paths.ROOT}/ansible.cfg"}
-    command = [str(ansible("python")), "-P", "-m", "holdfast_cli.vault.pipe", verb]
+    environment |= {"PYTHONPATH": f"{paths.ROOT}/lib", "ANSIBLE_CONFIG": f"{paths.ROOT}/ansible.cfg"}
+    command = [str(ansible("python")), "-P", "-m", "holdfast_ops.vault.pipe", verb]
     done = subprocess.run(command, input=password.hex().encode() + b"\n" + data, env=environment, capture_output=True)
     error = last_lines(done.stderr.decode(errors="replace"), 1)
     if done.returncode == REJECTED:

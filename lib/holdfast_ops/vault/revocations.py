@@ -13,7 +13,7 @@ import yaml
 
 from .. import paths
 from ..checkout import MAX_COMMITS, git
-from ..progress import Problem
+from ..errors import Problem
 from .file import Vault
 from .keys import Key
 

@@ -13,9 +13,10 @@ import pytest
 import yaml
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS, Lab
-from holdfast_cli import paths
-from holdfast_cli.lab import hosts, inventory, machine
+from holdfast_cli.lab import hosts, machine
 from holdfast_cli.progress import Report
+from holdfast_ops import paths
+from holdfast_ops.lab import inventory
 from regions import region_status
 
 SERVERS, MORE = {"lab-a1": "1", "lab-b1": "2", "lab-c1": "3"}, {"lab-ops1": "4", "lab-e1": "5"}

@@ -18,9 +18,9 @@ import yaml
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from cloud import NETWORKS, Cloud
 from conftest import PORTS
-from holdfast_cli import paths
 from holdfast_cli.lab import hosts
-from holdfast_cli.lab.inventory import address_prefix
+from holdfast_ops import paths
+from holdfast_ops.lab.inventory import address_prefix
 from measured import hosts_first
 from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
 from regions import health, until

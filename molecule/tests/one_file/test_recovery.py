@@ -19,7 +19,7 @@ import pytest
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS
 from holdfast_cli.deploy import kit_page
-from holdfast_cli.lab.inventory import address_prefix
+from holdfast_ops.lab.inventory import address_prefix
 from local_servers import free_port
 from own_servers import SITE, UNCHANGED, Deployer, make_hosts, start_all_hosts
 from regions import region_status, until

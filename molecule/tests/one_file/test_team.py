@@ -15,7 +15,7 @@ import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 from clients import ROOT, wait_until_ready
 from git_clones import clone, commit, git
-from holdfast_cli import paths
+from holdfast_ops import paths
 from own_servers import REGION, SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
 from regions import health, west
 from stored import Stored

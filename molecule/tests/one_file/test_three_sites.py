@@ -24,11 +24,11 @@ from applications import DOMAIN, Application, lab_dns
 from clients import ROOT, USERS_ENVIRONMENT, kv_client, wait_until_ready
 from conftest import PORTS
 from holdfast.probe.resolver import NameServer, ask
-from holdfast_cli import paths
 from holdfast_cli.lab import delay, hosts
-from holdfast_cli.lab.inventory import address_prefix
 from holdfast_cli.progress import Report
 from holdfast_client import Client, ConditionFailed
+from holdfast_ops import paths
+from holdfast_ops.lab.inventory import address_prefix
 from local_servers import free_port
 from own_servers import REGION, SERVERS, SITE, UNCHANGED, Deployer, make_hosts
 from regions import last_answer, region_status, until

@@ -8,8 +8,8 @@ import sys
 import pytest
 from backed_up import take_restore_point
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
-from holdfast_cli import paths
-from holdfast_cli.lab.inventory import address_prefix
+from holdfast_ops import paths
+from holdfast_ops.lab.inventory import address_prefix
 from measured import measured
 from own_servers import SITE, UNCHANGED, Deployer, make_hosts
 from programs import succeeded

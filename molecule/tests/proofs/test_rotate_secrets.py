@@ -5,7 +5,7 @@ import hashlib
 import pytest
 import requests
 from clients import vault
-from holdfast_cli import paths
+from holdfast_ops import paths
 from rotations import killed, load, refused, runbook
 from watched import no_new_alerts
 

@@ -1,6 +1,6 @@
 """Read-only access to a restic repository, from a machine that has restic but not Holdfast.
 
-Role recovery links to this file as its module_utils, so it imports only the standard library.
+Role recovery runs this on a host, so it imports only the standard library.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 import re
-import sys
+import runpy
 import tempfile
 import time
 from pathlib import Path
@@ -18,9 +18,9 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
+runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
-from runbook_support.drill_evidence import holdfast
+from holdfast_ops.runbook.drill_evidence import holdfast
 
 SHARED = re.compile(r"\d{8}T\d{6}Z-\w+/(record\.json|report\.html)")
 #: A record that still has no end time after this long belongs to a run that was killed.

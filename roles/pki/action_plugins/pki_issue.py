@@ -5,7 +5,7 @@ Returns `request` and `ends`, from which pki_supply signs the certificates that 
 
 from __future__ import annotations
 
-import sys
+import runpy
 import time
 from pathlib import Path
 from typing import Any
@@ -13,9 +13,9 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
+runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
-from certificate_signing import CA_ARGUMENTS, Authority, end_of, pem
+from holdfast_ops.pki.signing import CA_ARGUMENTS, Authority, end_of, pem
 
 ARGUMENTS = CA_ARGUMENTS | {
     "directory": {"type": "str", "required": True},

@@ -5,16 +5,16 @@
 
 from __future__ import annotations
 
-import sys
+import runpy
 import time
 from pathlib import Path
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
+runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
-from certificate_signing import CA_ARGUMENTS, Authority
+from holdfast_ops.pki.signing import CA_ARGUMENTS, Authority
 
 #: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs change nothing.
 REFILL_BELOW = 7 / 8

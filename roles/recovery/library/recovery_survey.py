@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.recovery_repository import Damaged, Empty, RepositoryError, opened, seconds
+from ansible.module_utils.holdfast_repository import Damaged, Empty, RepositoryError, opened, seconds
 
 DOCUMENTATION = """
 module: recovery_survey

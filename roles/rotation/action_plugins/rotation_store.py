@@ -5,9 +5,9 @@ from __future__ import annotations
 import datetime
 import hashlib
 import json
+import runpy
 import secrets
 import string
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -15,12 +15,12 @@ import yaml
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "cli"))
+runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
-from holdfast_cli.files import write_atomically
-from holdfast_cli.progress import Problem
-from holdfast_cli.vault import explain, keys
-from holdfast_cli.vault.file import Vault
+from holdfast_ops.errors import Problem
+from holdfast_ops.files import write_atomically
+from holdfast_ops.vault import explain, keys
+from holdfast_ops.vault.file import Vault
 
 DOCUMENTATION = """
 module: rotation_store

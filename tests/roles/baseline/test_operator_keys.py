@@ -4,10 +4,10 @@ import pytest
 from ansible.errors import AnsibleFilterError
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from role_modules import load, load_file
+from holdfast_ops.hosts import operator_keys
+from role_modules import load
 
 authorized = load("baseline", "baseline_authorized_keys")
-keys = load_file("roles/baseline/filter_plugins/baseline_keys.py")
 ANNA, BEN, PROVIDER = (
     Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode() for _ in "abc"
 )
@@ -79,16 +79,21 @@ def test_a_revoked_key_that_returns_later_is_removed_again():
 def test_an_operators_key_file_may_have_several_keys_a_bom_and_crlf(tmp_path):
     (tmp_path / "anna.pub").write_text(f"\ufeff{ANNA} laptop\r\n\r\n# desktop\r\n{BEN}")
     (tmp_path / "README.md").write_text("Ask on-call.\n")
-    assert keys.operator_keys(str(tmp_path)) == {ANNA: "anna", BEN: "anna"} and keys.operator_keys(f"{tmp_path}/none") == {}
+    assert (
+        operator_keys.operator_keys(str(tmp_path)) == {ANNA: "anna", BEN: "anna"} and operator_keys.operator_keys(f"{tmp_path}/none") == {}
+    )
 
 
 @pytest.mark.parametrize("text", [PRIVATE, ANNA[:-8], ANNA.replace("ssh-ed25519", "ssh-rsa"), "<html>Not Found</html>"], ids=len)
 def test_an_invalid_public_key_is_rejected(tmp_path, text):
     (tmp_path / "ben.pub").write_text(text)
     with pytest.raises(AnsibleFilterError, match=r"ben\.pub"):
-        keys.operator_keys(str(tmp_path))
+        operator_keys.operator_keys(str(tmp_path))
 
 
 def test_a_replaced_host_replaces_only_its_own_entries(tmp_path):
     (file := tmp_path / "known_hosts").write_text(f"a1 {ANNA}\nb1 {BEN}\nc1 {BEN}\n")
-    assert keys.known_hosts_with(str(file), [("a1", [PROVIDER]), ("b1", ["error"]), ("", [ANNA])]) == f"a1 {PROVIDER}\nb1 {BEN}\nc1 {BEN}\n"
+    assert (
+        operator_keys.known_hosts_with(str(file), [("a1", [PROVIDER]), ("b1", ["error"]), ("", [ANNA])])
+        == f"a1 {PROVIDER}\nb1 {BEN}\nc1 {BEN}\n"
+    )

@@ -8,11 +8,12 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast_ops.rollout import data_format
 from loaded_ansible import ROOT, playbook
 from plays import LOCAL
 from programs import write_program
 from redis_tasks import running_node
-from role_modules import load
+from role_modules import copy_common, load
 
 EMPTY = {"stored": 1, "deployed": False, "recovering": False}
 OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, "stored": 2}, EMPTY | {"deployed": True, "recovering": True}
@@ -34,11 +35,11 @@ OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, 
     ],
 )
 def test_the_data_format_is_derived_from_the_hosts_and_the_lock_file(hosts, complete, recorded, wanted):
-    assert load("data_format", "data_format", "filter_plugins").data_format_of(hosts, complete, recorded) == wanted
+    assert data_format.data_format_of(hosts, complete, recorded) == wanted
 
 
 def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypatch):
-    module = load("data_format", "data_format_host")
+    module = load("_common", "data_format_host")
     monkeypatch.setattr(module, "EDGE_FILE", ROOT / "roles/edge/templates/haproxy.cfg.j2")
     rules = re.search(r"(?m)^user service .*}} (.*)", (ROOT / "roles/redis_node/templates/users.acl.j2").read_text())[1].split()
     with running_node(tmp_path / "node") as node:
@@ -87,6 +88,7 @@ class Deployment:
         self.place, self.lock = place, place / "prod/versions.lock.yml"
         for role in ("app", "data_format", "drill", "region"):
             shutil.copytree(ROOT / "roles" / role, place / "roles" / role)
+        copy_common(place / "roles")
         for module in place.glob("roles/*/library/data_format_host.py"):
             module.write_text(module.read_text().replace('Path("/', 'Path(os.environ["HOST_ROOT"], "'))
         version = place / "roles/app/tasks/version.yml"
@@ -157,12 +159,12 @@ def passes(result: tuple[int, str]) -> str:
 def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(tmp_path, monkeypatch, image, data_format, limited, hint):
     write_program(tmp_path / "docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    refusal = load("data_format", "data_format_host").refusal(IMAGES[image], data_format, limited)
+    refusal = load("_common", "data_format_host").refusal(IMAGES[image], data_format, limited)
     assert hint in refusal and bool(refusal) == bool(hint)
 
 
 def test_the_tfstate_backend_needs_an_image_with_the_tfstate_label(monkeypatch):
-    module = load("data_format", "data_format_host")
+    module = load("_common", "data_format_host")
     labels = dict(re.findall(r'(io\.holdfast\.\S+)="(.*)"', (ROOT / "app/Dockerfile").read_text()))
     monkeypatch.setattr(module, "docker", lambda *_: json.dumps(labels))
     assert not module.refusal("image", 2, [], tfstate=True)

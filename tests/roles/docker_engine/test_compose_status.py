@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 from role_modules import load
 
-MODULE = load("docker_engine", "compose_status")
+MODULE = load("_common", "compose_status")
 
 
 def events(**states: str) -> str:

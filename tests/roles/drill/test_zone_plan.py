@@ -3,9 +3,8 @@
 import json
 
 import pytest
-from role_modules import load
+from holdfast_ops.drill.zone import drill_zone_plan
 
-PLAN = load("drill", "drill_zone", "filter_plugins").drill_zone_plan
 VOTER = {"reachable": True, "role": "primary", "state": "member", "confirmed": True}
 HOSTS = {"east": ["e1", "e2", "e3"], "west": ["w1"]}
 EDGES = {region: [{"zone": int(host[1]), "host": host, "address": host} for host in hosts] for region, hosts in HOSTS.items()}
@@ -21,7 +20,7 @@ def report(host, active="east", node=VOTER, answers=None, rc=0, **more):
 
 def plan(zone="1", active="east", **changed):
     reports = {host: report(host, active) for host in ("w1", "e1", "e2", "e3")} | changed
-    return PLAN({host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"})
+    return drill_zone_plan({host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"})
 
 
 def test_the_plan_targets_the_active_region_even_if_the_standby_is_down():

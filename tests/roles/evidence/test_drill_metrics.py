@@ -7,12 +7,12 @@ import subprocess
 import time
 
 import pytest
+from holdfast_ops.runbook import drill_evidence
 from role_modules import load_file
 from runs import ROOT, Runs
 
 MODULE = ROOT / "roles/evidence/library/drill_metrics.py"
 METRICS = load_file("roles/evidence/library/drill_metrics.py")
-DRILL = load_file("plugins/runbook_support/drill_evidence.py")
 NOW = 2_000_000_000.0
 SHORT = {"at": "last_run_timestamp_seconds", "ok": "last_run_success", "success": "last_success_timestamp_seconds"}
 SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds", "window": "loss_window_seconds"}
@@ -147,7 +147,7 @@ def stub_holdfast(tmp_path, script):
     (tmp_path / "holdfast").mkdir()
     (tmp_path / "holdfast/__init__.py").write_text("")
     (tmp_path / "holdfast/__main__.py").write_text(f"import sys, time\n{script}\n")
-    DRILL.SOURCE = tmp_path
+    drill_evidence.SOURCE = tmp_path
 
 
 @pytest.mark.parametrize(
@@ -158,12 +158,12 @@ def stub_holdfast(tmp_path, script):
     ],
 )
 def test_a_failure_to_generate_metrics_warns_and_publishes_nothing(tmp_path, monkeypatch, script, expected):
-    monkeypatch.setattr(DRILL, "SOURCE", DRILL.SOURCE)
-    monkeypatch.setattr(DRILL, "COMMAND_SECONDS", 0.5 if "sleep" in script else 60)
+    monkeypatch.setattr(drill_evidence, "SOURCE", drill_evidence.SOURCE)
+    monkeypatch.setattr(drill_evidence, "COMMAND_SECONDS", 0.5 if "sleep" in script else 60)
     stub_holdfast(tmp_path, script)
     warned, published = [], []
-    DRILL.publish_metrics(tmp_path, ["one"], lambda text: published.append(text) or [], warned.append)
-    DRILL.write_reports(tmp_path, warned.append)
+    drill_evidence.publish_metrics(tmp_path, ["one"], lambda text: published.append(text) or [], warned.append)
+    drill_evidence.write_reports(tmp_path, warned.append)
     assert expected in warned[0] and "metrics on one" in warned[1] and published == []
     assert [warning.split(":")[0] for warning in warned[2:]] == ["holdfast evidence report", "holdfast evidence index"]
 

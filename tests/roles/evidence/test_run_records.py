@@ -6,12 +6,9 @@ import sys
 
 from holdfast.agent import record
 from holdfast.region.lease import AGENT, CLAIMED, Record
+from holdfast_ops.runbook import runbook_record
 from programs import succeeded
 from runs import ROOT
-
-sys.path.insert(0, str(ROOT / "plugins"))
-
-from runbook_support import runbook_record
 
 
 def exchange(directory, known, files):

@@ -11,12 +11,12 @@ import urllib.request
 import jinja2
 import pytest
 import yaml
+from holdfast_ops.rollout import image_updates
 from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import ROOT, load
 
-FILTERS = load("images", "image_updates", "filter_plugins")
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
 LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}
 LEFT = {"version": "v2", "images": {"app": "app@2", "edge": "edge@1"}, "sources": {"app": "a", "edge": "e"}}
@@ -35,7 +35,7 @@ LEFT = {"version": "v2", "images": {"app": "app@2", "edge": "edge@1"}, "sources"
 )
 def test_images_with_updates_are_rebuilt_unless_that_repeats_a_rollback(left, second_build, rebuilt):
     contents = {"app@1": PENDING, "edge@1": PENDING, "node@1": ""} | second_build
-    assert FILTERS.image_updates(["app", "edge", "redis_node"], LOCKED, left, contents)["rebuild"] == rebuilt
+    assert image_updates.image_updates(["app", "edge", "redis_node"], LOCKED, left, contents)["rebuild"] == rebuilt
 
 
 @pytest.mark.parametrize(("redis", "code"), [("5:8.2.0-1", 2), pytest.param("5:8.0.5-1+deb13u1", 0, marks=pytest.mark.long)])

@@ -1,15 +1,11 @@
 """The plan that runbooks/change_zones.yml derives from a change to the inventory's zones."""
 
-import runpy
-
 import pytest
 from ansible.errors import AnsibleError
-from role_modules import load
-from runs import ROOT
+from holdfast_ops import topology
+from holdfast_ops.region.membership import membership_plan
 
-PLAN = load("membership", "membership_plan", "filter_plugins").membership_plan
-TOPOLOGY = runpy.run_path(str(ROOT / "plugins/lookup/topology.py"))
-PLACE_NODES = TOPOLOGY["place_nodes"]
+PLACE_NODES = topology.place_nodes
 FOUR_AND_FIVE = ["db_g4", "db_g5"]
 
 
@@ -32,7 +28,7 @@ def plan(running: dict, wanted: dict, gone=(), note=None, serving="east", access
         for host in {edge["host"] for edge in region["edges"]} & set(hosts):
             hosts[host] = {"region": name, "nodes": places, "note": note or {}, "serving": [{"epoch": 1, "region": serving}]}
             hosts[host]["access"] = (access or {}).get(name, {})
-    return PLAN(hosts, wanted, list(gone))
+    return membership_plan(hosts, wanted, list(gone))
 
 
 def test_adding_two_zones_adds_two_nodes():
@@ -56,7 +52,7 @@ def test_departing_hosts_behind_nat_are_known_by_their_public_addresses():
     resumed = plan(regions("abc"), regions("abc"), note=result["note"])
     assert resumed["during"] == result["during"], "the note remembers them after the hosts have forgotten"
     placement = {zone: {"ansible_host": address(zone), "private_network": "west" if zone == "w" else "east"} for zone in "abcw"}
-    from_west = TOPOLOGY["Topology"]({"zones": [*placement]}, placement).nodes(result["during"]["east"]["nodes"], "w")
+    from_west = topology.Topology({"zones": [*placement]}, placement).nodes(result["during"]["east"]["nodes"], "w")
     assert [node["address"] for node in from_west[3:]] == ["198.51.100.4", "198.51.100.5"]
 
 

@@ -1,12 +1,11 @@
 """Which addresses are refused, and which connections are tested. tests/cli/test_whole_site.py runs the role against an SSH server."""
 
 import pytest
-from holdfast_cli.deploy import decisions
+from holdfast_ops.hosts import network
+from holdfast_ops.inventory import decisions
 from local_servers import free_port
 from plays import run_play
-from role_modules import load
 
-NETWORK = load("network", "network", "filter_plugins")
 OPENINGS = [
     {"name": "redis_node", "ports": [6379], "from": ["10.0.0.0/30", "192.0.2.4", "containers"]},
     {"name": "dns_udp", "ports": [53], "protocol": "udp", "from": ["any"]},
@@ -36,8 +35,8 @@ def hosts(**changed):
     ],
 )
 def test_an_invalid_address_is_reported(wrong, named):
-    assert NETWORK.address_problems(hosts(), "h2") == []
-    [problem] = NETWORK.address_problems(hosts(h2=wrong), "h2")
+    assert network.address_problems(hosts(), "h2") == []
+    [problem] = network.address_problems(hosts(h2=wrong), "h2")
     assert named in problem
 
 
@@ -55,17 +54,17 @@ def test_an_invalid_address_is_reported(wrong, named):
 )
 def test_a_public_address_must_present_the_hosts_ssh_key(ssh, edge, named, unverified):
     answers = {f"192.0.2.{n}:{port}": answer for n in (1, 3, 4) for port, answer in ((22, f"key{n}"), (5001, "open"))}
-    verdict = NETWORK.public_verdict(hosts(), answers | {"192.0.2.2:22": ssh, "192.0.2.2:5001": edge})
+    verdict = network.public_verdict(hosts(), answers | {"192.0.2.2:22": ssh, "192.0.2.2:5001": edge})
     assert verdict["unverified"] == unverified and [named in problem for problem in verdict["problems"]] == [True] * bool(named)
 
 
 def test_public_addresses_behind_a_jump_host_are_unverified_but_not_refused():
-    assert NETWORK.public_verdict(hosts(), {}) == {"problems": [], "unverified": ["h1", "h2", "h3", "h4"]}
+    assert network.public_verdict(hosts(), {}) == {"problems": [], "unverified": ["h1", "h2", "h3", "h4"]}
 
 
 def test_ports_are_tested_at_the_address_that_the_source_host_uses():
     def targets(source, firewalled=False, **changed):
-        return [one["target"] for one in NETWORK.ports(hosts(**changed), source, firewalled)]
+        return [one["target"] for one in network.ports(hosts(**changed), source, firewalled)]
 
     assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], "h4 does not admit the public address of h1"
     assert targets("h4") == [[f"192.0.2.{n}", 6379] for n in (1, 2, 3)]
@@ -89,13 +88,13 @@ def test_ports_are_tested_at_the_address_that_the_source_host_uses():
 )
 def test_high_latency_between_zones_blocks_only_a_new_deployment(outbound_ms, return_ms, declared, deployed, may_refuse, expected):
     measured = {"h1": {"h2": 1}, "h2": {"h3": outbound_ms}, "h3": {"h2": return_ms}, "h4": {}}
-    verdict = NETWORK.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
+    verdict = network.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
     assert list(verdict) == expected and all("h2 and h3" in text for text in verdict.values())
-    assert decisions.MAX_ROUND_TRIP_MS == NETWORK.MAX_ROUND_TRIP_MS
+    assert decisions.MAX_ROUND_TRIP_MS == network.MAX_ROUND_TRIP_MS
 
 
 def test_latency_to_the_standby_is_not_measured():
-    assert list(NETWORK.zone_peers(hosts(), "h1")) == ["h2", "h3"] and NETWORK.zone_peers(hosts(), "h4") == {}
+    assert list(network.zone_peers(hosts(), "h1")) == ["h2", "h3"] and network.zone_peers(hosts(), "h4") == {}
 
 
 @pytest.mark.long

@@ -2,7 +2,6 @@
 
 import json
 import re
-import runpy
 import shutil
 import socket
 import ssl
@@ -17,10 +16,9 @@ from certificate_hosts import DAY, PASSPHRASE, Fleet
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from holdfast_ops.pki import signing
 from local_servers import until
-from runs import ROOT
 
-SIGNING = runpy.run_path(str(ROOT / "plugins/certificate_signing.py"))
 SERVICES = [{"name": name, "owner": 0} for name in ("edge", "redis_node")]
 
 
@@ -57,9 +55,7 @@ def gauge_days(host, name: str) -> int:
 
 def signed(fleet: Fleet, host, service: str = "edge", days_ago: float = 0, key_of=None, ca=None, request=None) -> str:
     """Sign a certificate with the role's own code. `request` overrides fields of the host's usual request."""
-    authority = SIGNING["Authority"](
-        {"ca_file": fleet.place / "ca.pem", "ca_key_file": fleet.place / "ca.key", "ca_passphrase": PASSPHRASE}
-    )
+    authority = signing.Authority({"ca_file": fleet.place / "ca.pem", "ca_key_file": fleet.place / "ca.key", "ca_passphrase": PASSPHRASE})
     if ca:
         authority.certificate, authority.key = ca.certificate, ca.key
     key = (key_of or host).certificate(service).public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()

@@ -1,11 +1,8 @@
 """Which backups a recovery restores, and at which epoch. tests/restores/test_recover.py runs the plan on real nodes."""
 
-import runpy
-
 import pytest
-from runs import ROOT
+from holdfast_ops.restore.recovery import FILTERS
 
-FILTERS = runpy.run_path(str(ROOT / "roles/recovery/filter_plugins/recovery.py"))["FilterModule"]().filters()
 NOW, DAY = 1_777_630_499, 86_400  # 2026-05-01T10:14:59Z
 NODES = ["db_g1", "db_g2", "db_g3"]
 REGIONS = {

@@ -36,7 +36,6 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
     runs = Runs(tmp_path)
     (tmp_path / "runbooks/move.yml").write_text(RUNBOOK)
     role = shutil.copytree(ROOT / "roles/region", tmp_path / "runbooks/roles/region")
-    (tmp_path / "runbooks/app").symlink_to(ROOT / "app")
     for skipped in ("fence", "start", "observe"):
         (role / f"tasks/{skipped}.yml").write_text("[]")
     script = "#!/bin/sh\n[ $1 != ps ] || exec echo app_cp_1\ncat <<'END'\n"

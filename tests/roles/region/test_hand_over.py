@@ -6,6 +6,7 @@ import shutil
 import pytest
 from plays import run
 from programs import write_program
+from role_modules import copy_common
 from runs import ROOT
 
 #: A fake `docker` that logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
@@ -41,7 +42,8 @@ def hand_over(place, monkeypatch, peers=(REPLICA, REPLICA), entry="hand_over", f
     shutil.copytree(ROOT / "roles/region", place / "roles/region")
     for after_the_fence in ("start", "export"):
         (place / f"roles/region/tasks/{after_the_fence}.yml").write_text("[]")
-    module = place / "roles/region/library/holdfast_command.py"
+    copy_common(place / "roles")
+    module = place / "roles/_common/library/holdfast_command.py"
     module.write_text(module.read_text().replace("/opt/holdfast", str(place)))
     variables = place / "roles/region/vars/main.yml"
     variables.write_text(variables.read_text().replace("fence_seconds: 20", f"fence_seconds: {fence_seconds}"))

@@ -4,7 +4,7 @@ import pytest
 from programs import write_program
 from role_modules import load
 
-module = load("region", "holdfast_command")
+module = load("_common", "holdfast_command")
 GONE = "echo Error response from daemon: container is not running >&2; exit 1"
 
 

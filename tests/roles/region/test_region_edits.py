@@ -5,10 +5,11 @@ import os
 import subprocess
 
 import pytest
+from holdfast_ops.region import edits as edits_filters
 from plays import run_play
 from programs import write_program
 from redis_tasks import node, port_of
-from role_modules import load, load_file
+from role_modules import load
 from runs import ROOT
 
 #: A fake `docker` that reports each host's running nodes and its service settings.
@@ -33,7 +34,6 @@ PLAY = [
         ],
     }
 ]
-EDITS = load_file("roles/region/filter_plugins/region_edits.py")
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 
 
@@ -153,7 +153,7 @@ def test_settings_are_read_from_the_compose_file_if_the_container_is_gone(tmp_pa
 def edits(*hosts, names=THREE, others=THREE):
     """Return the refusals for an inventory with the nodes `names` on hosts a, b, ..., given each host's report."""
     nodes = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
-    return EDITS.region_edits(
+    return edits_filters.region_edits(
         {h: {"region": "east", "nodes": nodes, "others": others, "said": s} for h, s in zip("abcde", hosts, strict=False)}
     )
 

@@ -5,10 +5,7 @@ import re
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from role_modules import load_file
-
-region = load_file("roles/region/filter_plugins/region.py")
-
+from holdfast_ops.region import plan as region
 
 NOW, DAY = datetime.now(UTC), 86_400.0
 

@@ -4,9 +4,7 @@ import re
 from typing import Any
 
 import pytest
-from role_modules import load_file
-
-filters = load_file("roles/restore_region/filter_plugins/restore_region.py")
+from holdfast_ops.restore import region as filters
 
 TO = "2026-05-01T10:14:59Z"
 ENDED = {"run": "r1", "to": TO, "undo": "", "fence": 4, "ended": True}

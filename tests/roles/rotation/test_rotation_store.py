@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from holdfast_cli.vault.file import Vault
-from holdfast_cli.vault.keys import Key
+from holdfast_ops.vault.file import Vault
+from holdfast_ops.vault.keys import Key
 from role_modules import load_file
 
 rotation = load_file("roles/rotation/action_plugins/rotation_store.py")

@@ -5,11 +5,12 @@ import os
 import subprocess
 
 import pytest
+from holdfast_ops.hosts import replacement
 from own_host import PATH, OwnHost
 from role_modules import load
 from runs import ROOT
 
-INSPECT, PLAN = load("upkeep", "upkeep_look"), load("upkeep", "upkeep_replacement", "filter_plugins")
+INSPECT = load("upkeep", "upkeep_look")
 NAMES = ("a1", "b1", "c1")
 ADDRESSES = {"a1": "192.0.2.11", "b1": "192.0.2.12", "c1": "192.0.2.13", "d1": "192.0.2.14", "o1": "192.0.2.15"}
 SERVICE = 'x-settings: &settings\n  REGION: "east"\n  NODES: db_g1=192.0.2.11:6379,db_g2=192.0.2.12:6379,db_g3=[2001:db8::3]:6379\n'
@@ -36,7 +37,7 @@ def plan(host: str, serving: str = "east", moved: dict | None = None, **others: 
     """Plan the replacement. Hosts report their deployed state unless `others` overrides it; None means unreachable."""
     reports = {name: report for name in ADDRESSES if (report := others.get(name, deployed(name))) is not None}
     moved = moved or {}
-    return PLAN.upkeep_replacement(reports, host, ADDRESSES | moved, regions(**moved), serving)
+    return replacement.upkeep_replacement(reports, host, ADDRESSES | moved, regions(**moved), serving)
 
 
 def test_the_plan_distinguishes_an_empty_host_from_a_running_one():
@@ -83,7 +84,7 @@ def test_an_impossible_replacement_is_refused_with_a_fix(given, expected):
 
 def test_an_inconsistently_changed_address_is_refused():
     reports = {name: deployed(name) for name in ADDRESSES} | {"b1": EMPTY}
-    refusal = PLAN.upkeep_replacement(reports, "b1", ADDRESSES | {"b1": "192.0.2.99"}, regions(), "east")["refusal"]
+    refusal = replacement.upkeep_replacement(reports, "b1", ADDRESSES | {"b1": "192.0.2.99"}, regions(), "east")["refusal"]
     assert "192.0.2.12" in refusal and "192.0.2.99" in refusal
 
 

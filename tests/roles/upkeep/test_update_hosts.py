@@ -6,12 +6,13 @@ import sys
 
 import pytest
 import yaml
+from holdfast_ops.hosts.updates import upkeep_chosen
 from local_servers import http_server
 from plays import run_play
 from role_modules import load
 from runs import ROOT
 
-CHOSEN, REBOOT = load("upkeep", "upkeep_chosen", "filter_plugins").upkeep_chosen, load("upkeep", "upkeep_reboot", "module_utils")
+REBOOT = load("upkeep", "upkeep_reboot", "module_utils")
 
 
 def todo(*packages: str, restart: str = "", begun: bool = False) -> dict:
@@ -20,16 +21,16 @@ def todo(*packages: str, restart: str = "", begun: bool = False) -> dict:
 
 def test_only_hosts_with_pending_work_are_updated():
     hosts = {"a1": todo("libc6"), "b1": todo(), "c1": todo(restart="the kernel 6.1 is older than 6.2")}
-    assert CHOSEN(hosts, "")["hosts"] == ["a1", "c1"]
-    assert CHOSEN(hosts, "false")["hosts"] == ["a1"]
-    assert CHOSEN(hosts, "true")["hosts"] == ["a1", "b1", "c1"]
-    assert "b1: nothing to do" in CHOSEN(hosts, "")["rest"]
+    assert upkeep_chosen(hosts, "")["hosts"] == ["a1", "c1"]
+    assert upkeep_chosen(hosts, "false")["hosts"] == ["a1"]
+    assert upkeep_chosen(hosts, "true")["hosts"] == ["a1", "b1", "c1"]
+    assert "b1: nothing to do" in upkeep_chosen(hosts, "")["rest"]
 
 
 def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     hosts = {"a1": todo("just-out"), "b1": todo(begun=True), "c1": todo("libc6", begun=True)}
     for reboot in ("", "true"):
-        assert CHOSEN(hosts, reboot)["hosts"] == ["b1", "c1"], "b1 may be out of service, so a1 must not leave"
+        assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], "b1 may be out of service, so a1 must not leave"
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_cli.deploy import init
+from holdfast_ops import checklist
 from host_variables import add_vault
 from init_arguments import ZONES, arguments
 from loaded_ansible import playbook
@@ -16,7 +17,6 @@ from role_modules import load
 from runs import ROOT
 
 HOST = load("verify", "verify_host")
-FILTERS = load("verify", "verify", "filter_plugins")
 DOCKERFILES = {
     "app": "app/Dockerfile",
     "edge": "roles/edge/files/image/Dockerfile",
@@ -106,7 +106,7 @@ def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
     (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     for source in COMPOSE:  # copy each role, and replace its tasks with one that renders its Compose file
         role = tmp_path / "roles" / source.parts[-3]
-        shutil.copytree(source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "meta", "handlers"))
+        shutil.copytree(source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "argument_specs.yml", "handlers"))
         (role / "tasks").mkdir()
         (role / "tasks/main.yml").write_text(json.dumps([{"template": {"src": source.name, "dest": f"{tmp_path}/{source.stem}"}}]))
     (tmp_path / "render.yml").write_text(
@@ -158,10 +158,10 @@ def test_a_real_failure_is_not_downgraded_to_a_warning(tmp_path):
     (tmp_path / "1-dr_failover/record.json").write_text('{"drill": true, "verdict": "failed"}')
     item = {"section": "Security", "item": "x", "passed": False, "evidence": ""}
     reports = [
-        {"host": "a", "items": [item | {"pending": True}, FILTERS.drill_item(str(tmp_path), 0, True)]},
+        {"host": "a", "items": [item | {"pending": True}, checklist.drill_item(str(tmp_path), 0, True)]},
         {"host": "b", "items": [item]},
     ]
-    assert [row["verdict"] for row in FILTERS.verdicts(reports, {}, strict=False)] == ["FAIL", "FAIL"]
+    assert [row["verdict"] for row in checklist.verdicts(reports, {}, strict=False)] == ["FAIL", "FAIL"]
 
 
 @pytest.mark.parametrize(
@@ -171,7 +171,7 @@ def test_a_real_failure_is_not_downgraded_to_a_warning(tmp_path):
 )
 def test_an_item_is_waived_by_its_id_or_its_title(name, verdicts):
     reports = [{"host": "a", "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}]}]
-    rows = FILTERS.verdicts(reports, {name: "no NTP here"})
+    rows = checklist.verdicts(reports, {name: "no NTP here"})
     assert [row["verdict"] for row in rows] == verdicts and rows[0]["item"] == "The clock is kept"
 
 

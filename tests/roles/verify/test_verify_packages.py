@@ -4,6 +4,7 @@ import os
 
 import pytest
 from advisories import install_scanner, write_database
+from holdfast_ops import checklist
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import load
@@ -14,7 +15,7 @@ CANARY = {"pyyaml": "5.2"}
 
 def verdict(scanner, database="/nonexistent", ignored=(), **listing):
     item = load("verify", "verify_packages").check({"rc": 0, "stdout": LISTING, "stderr": ""} | listing, scanner, database, ignored)
-    return load("verify", "verify", "filter_plugins").verdicts([{"host": "a1", "items": [item]}], {})[0]["verdict"]
+    return checklist.verdicts([{"host": "a1", "items": [item]}], {})[0]["verdict"]
 
 
 @pytest.fixture(scope="module")

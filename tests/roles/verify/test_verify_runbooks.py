@@ -4,8 +4,8 @@ import json
 import shutil
 
 import pytest
+from holdfast_ops import checklist
 from plays import run_play
-from role_modules import load_file
 from runs import ROOT
 
 ITEM = "Runbooks for common incidents are there"
@@ -15,7 +15,7 @@ SYNTAX_OK, SYNTAX_ERROR = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING
 
 @pytest.fixture(scope="module")
 def filters():
-    return load_file("roles/verify/filter_plugins/verify.py")
+    return checklist
 
 
 @pytest.mark.parametrize(

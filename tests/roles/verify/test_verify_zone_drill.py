@@ -3,9 +3,8 @@
 import json
 
 import pytest
-from role_modules import load
+from holdfast_ops import checklist
 
-FILTERS = load("verify", "verify", "filter_plugins")
 RECORD = {"drill": True, "started": "1970-01-01T00:00:00Z", "rto_seconds": 5, "rpo_seconds": 0, "lost_acked_writes": 0}
 
 
@@ -22,14 +21,14 @@ RECORD = {"drill": True, "started": "1970-01-01T00:00:00Z", "rto_seconds": 5, "r
 def test_a_recent_passed_zone_drill_counts_only_without_a_standby(tmp_path, verdict, fault, has_standby, days, expected):
     (tmp_path / "1-zone_drill").mkdir()
     (tmp_path / "1-zone_drill/record.json").write_text(json.dumps(RECORD | {"verdict": verdict, "fault": fault}))
-    item = FILTERS.drill_item(str(tmp_path), days * 86400, has_standby)
+    item = checklist.drill_item(str(tmp_path), days * 86400, has_standby)
     assert (item["passed"], item["pending"]) == expected
 
 
 @pytest.mark.parametrize("damaged", [b'{"drill": tr', b"\xff", b"7"])
 def test_a_damaged_record_does_not_count_and_a_quarterly_drill_may_be_92_days_old(tmp_path, damaged):
     def verdict(days):
-        [row] = FILTERS.verdicts([{"host": "a", "items": [FILTERS.drill_item(str(tmp_path), days * 86400, False)]}], {})
+        [row] = checklist.verdicts([{"host": "a", "items": [checklist.drill_item(str(tmp_path), days * 86400, False)]}], {})
         return row["verdict"]
 
     for name in ("1-zone_drill", "2-zone_drill"):

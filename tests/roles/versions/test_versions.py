@@ -5,16 +5,10 @@ import subprocess
 
 import pytest
 import yaml
+from holdfast_ops.rollout import app_version, versions
 from plays import run_play
-from role_modules import load_file
 from runs import ROOT
 
-
-def load(role, name):
-    return load_file(f"roles/{role}/filter_plugins/{name}.py")
-
-
-APP, VERSIONS = load("app", "app_version"), load("versions", "versions")
 HOST_VARIABLES = {
     "app_region": "east",
     "app_zone": "a",
@@ -56,11 +50,11 @@ def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(
     assert (two["settings"]["app_workers"], two["settings"]["app_expiry_grace_seconds"]) == ("2", "3600")
     recorded = {name: value for name, value in two["settings"].items() if name not in several}
     before = version({"app": image("a")}, since="1", settings={"all": recorded})
-    back = rendered(tmp_path / "back", **several | VERSIONS.versions_values(before, "one"))
+    back = rendered(tmp_path / "back", **several | versions.versions_values(before, "one"))
     assert back["settings"] == recorded
     assert back["version"] == "aaaaaaaa-8978a0" != two["version"], "the name that releases without app_workers gave the defaults"
-    known = VERSIONS.versions_left([before], version(OLD, settings={"all": two["settings"]}), "2", "run", "slow")
-    assert VERSIONS.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
+    known = versions.versions_left([before], version(OLD, settings={"all": two["settings"]}), "2", "run", "slow")
+    assert versions.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
 
 def test_the_state_backend_is_not_part_of_the_version(tmp_path):
@@ -85,7 +79,7 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
     environment.filters |= {"to_json": json.dumps, "bool": bool}
     defaults = yaml.safe_load((ROOT / "roles/app/defaults/main.yml").read_text())
     inner = {"ansible_managed": "", "__app_hash": "h", "__app_replicators": ["app_replicate"], "app_image": image("c")}
-    parsed = APP.app_version(environment.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
+    parsed = app_version.app_version(environment.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
     assert (parsed["version"], parsed["image"]) == ("", image("c"))
     assert parsed["settings"]["app_network_timeout_seconds"] == "1.0" and parsed["settings"]["app_replicas"] == 2
     assert set(parsed["settings"]) <= set(defaults)
@@ -101,7 +95,7 @@ def host(images, name="aaaaaaaa-111111", other="", **settings):
     given = {"version": name, "settings": TUNED | settings}
     both = [images["app"], NEW["app"] if other else images["app"]]
     rows = [f"app_cp_{number} {one} {version}" for number, one, version in zip((1, 2), both, (name, other or name), strict=True)]
-    return VERSIONS.versions_here([*rows, f"edge {images['edge']} ", "db_g1 node "], given)
+    return versions.versions_here([*rows, f"edge {images['edge']} ", "db_g1 node "], given)
 
 
 def version(images, name="aaaaaaaa-111111", **more):
@@ -110,29 +104,29 @@ def version(images, name="aaaaaaaa-111111", **more):
 
 def test_components_that_differ_from_the_target_are_outdated():
     here, named = host(OLD), "aaaaaaaa-111111"
-    assert VERSIONS.versions_behind(here, named, OLD) == []
-    assert VERSIONS.versions_behind(here, named, NEW) == ["app"]
-    assert VERSIONS.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "other settings"
-    assert VERSIONS.versions_behind(here, named, OLD | {"edge": "another"}) == ["edge"]
-    assert VERSIONS.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one instance runs another version"
-    surplus = VERSIONS.versions_here(["app_cp_1 x v", "app_cp_3 y w", "edge e "], {"settings": {"app_replicas": 1}})
-    assert VERSIONS.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "an instance that the inventory has no more"
+    assert versions.versions_behind(here, named, OLD) == []
+    assert versions.versions_behind(here, named, NEW) == ["app"]
+    assert versions.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "other settings"
+    assert versions.versions_behind(here, named, OLD | {"edge": "another"}) == ["edge"]
+    assert versions.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one instance runs another version"
+    surplus = versions.versions_here(["app_cp_1 x v", "app_cp_3 y w", "edge e "], {"settings": {"app_replicas": 1}})
+    assert versions.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "an instance that the inventory has no more"
 
 
 def test_the_previous_version_is_known_after_an_interrupted_rollout():
     known = [version(OLD, since="1")]
     new = host(NEW, "bbbbbbbb-111111")
-    first = VERSIONS.versions_running({"a": host(OLD), "b": host(OLD)}, [], LOCKED)
+    first = versions.versions_running({"a": host(OLD), "b": host(OLD)}, [], LOCKED)
     assert (first["images"], first["settings"], first["sources"]) == (OLD, {"all": TUNED}, {"edge": "e"})
-    assert VERSIONS.versions_running({"a": new, "b": host(OLD)}, known, LOCKED) == known[0]
-    by_hand = VERSIONS.versions_running({"a": new, "b": new}, known, LOCKED)
+    assert versions.versions_running({"a": new, "b": host(OLD)}, known, LOCKED) == known[0]
+    by_hand = versions.versions_running({"a": new, "b": new}, known, LOCKED)
     assert (by_hand["images"], by_hand["sources"]) == (NEW, LOCKED["sources"]), "the record is behind"
 
 
 def test_per_host_settings_are_preserved():
-    made = VERSIONS.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
-    assert VERSIONS.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **VERSIONS.IMPLIED, **TUNED}
-    assert VERSIONS.versions_values(made, "b")["app_log_level"] == "ERROR"
+    made = versions.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
+    assert versions.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **versions.IMPLIED, **TUNED}
+    assert versions.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 
 def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
@@ -140,7 +134,7 @@ def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
     old, new = version(OLD, since="2"), version(NEW, "bbbbbbbb-111111", since="3")
 
     def chosen(hosts, known, wanted="previous"):
-        found = VERSIONS.versions_chosen(hosts, known, LOCKED, wanted)
+        found = versions.versions_chosen(hosts, known, LOCKED, wanted)
         return found["from"].get("version"), found["to"].get("version")
 
     runs_new, runs_old = host(NEW, "bbbbbbbb-111111"), host(OLD)
@@ -150,11 +144,11 @@ def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
     assert chosen({"a": runs_new}, known, "12345678") == ("bbbbbbbb-111111", None)
     assert chosen({"a": runs_new}, [new]) == ("bbbbbbbb-111111", None)
 
-    rolled_back = VERSIONS.versions_left(known, new, "4", "run", "slow")
+    rolled_back = versions.versions_left(known, new, "4", "run", "slow")
     assert chosen({"a": runs_old, "b": runs_new}, rolled_back) == ("bbbbbbbb-111111", "aaaaaaaa-111111"), (
         "an interrupted rollback is resumed"
     )
-    assert chosen({"a": runs_old}, VERSIONS.versions_recorded(rolled_back, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
+    assert chosen({"a": runs_old}, versions.versions_recorded(rolled_back, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
     assert chosen({"a": runs_old}, rolled_back, "bbbbbbbb-111111")[1] == "bbbbbbbb-111111", (
         "a rolled back version can still be selected by name"
     )
@@ -162,28 +156,28 @@ def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
 
 def test_the_record_tracks_current_and_rolled_back_versions():
     old, new = version(OLD), version(NEW, "bbbbbbbb-111111")
-    known = VERSIONS.versions_recorded(VERSIONS.versions_recorded([], old, "1"), new, "2")
+    known = versions.versions_recorded(versions.versions_recorded([], old, "1"), new, "2")
     assert [(one["version"], one["since"]) for one in known] == [("bbbbbbbb-111111", "2"), ("aaaaaaaa-111111", "1")]
-    assert VERSIONS.versions_recorded(known, new, "3") == known, "a second run changes nothing"
-    rolled_back = VERSIONS.versions_left(known, new, "4", "run", "slow")
+    assert versions.versions_recorded(known, new, "3") == known, "a second run changes nothing"
+    rolled_back = versions.versions_left(known, new, "4", "run", "slow")
     assert rolled_back[0]["left"] == {"at": "4", "run": "run", "why": "slow"}
-    assert VERSIONS.versions_current(rolled_back)["version"] == "aaaaaaaa-111111"
-    again = VERSIONS.versions_recorded(rolled_back, new, "5")
-    assert VERSIONS.versions_current(again)["since"] == "5" and "left" not in again[0]
+    assert versions.versions_current(rolled_back)["version"] == "aaaaaaaa-111111"
+    again = versions.versions_recorded(rolled_back, new, "5")
+    assert versions.versions_current(again)["since"] == "5" and "left" not in again[0]
 
 
 def test_rolled_back_settings_are_recognized_and_the_running_values_suggested():
     bad = version(OLD, "aaaaaaaa-222222", settings={"all": TUNED | {"app_log_level": "DEBUG"}})
-    known = VERSIONS.versions_left([version(OLD, since="1")], bad, "2", "run", "slow")
-    again = VERSIONS.versions_again(known, TUNED | {"app_log_level": "DEBUG"}, "a")
+    known = versions.versions_left([version(OLD, since="1")], bad, "2", "run", "slow")
+    again = versions.versions_again(known, TUNED | {"app_log_level": "DEBUG"}, "a")
     assert (again["version"], again["runs"]) == ("aaaaaaaa-222222", {"app_log_level": "INFO"})
-    assert VERSIONS.versions_again(known, TUNED, "a") == {} == VERSIONS.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
-    same_settings = VERSIONS.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
-    assert VERSIONS.versions_again(same_settings, TUNED, "a") == {}, "only the image differed"
+    assert versions.versions_again(known, TUNED, "a") == {} == versions.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
+    same_settings = versions.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
+    assert versions.versions_again(same_settings, TUNED, "a") == {}, "only the image differed"
 
 
 def test_an_image_hash_selects_a_version_unless_it_is_ambiguous():
     known = [version(NEW, "bbbbbbbb-111111", since="3"), version(OLD, since="2")]
-    assert VERSIONS.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == known[0]
+    assert versions.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == known[0]
     known.append(version(NEW, "bbbbbbbb-222222", since="1"))
-    assert VERSIONS.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == {}
+    assert versions.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == {}

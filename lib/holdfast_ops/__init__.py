@@ -1,0 +1,1 @@
+"""The deployment's logic, which runs on the control machine. Commands and Ansible plugins are adapters over it."""

@@ -1,0 +1,1 @@
+"""Hosts' access, networks, updates and replacement."""

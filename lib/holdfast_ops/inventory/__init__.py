@@ -1,0 +1,1 @@
+"""An inventory's files: creating, recognizing and archiving them."""

@@ -1,0 +1,1 @@
+"""The deployment's CA, and certificates that operators provide."""

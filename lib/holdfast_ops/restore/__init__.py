@@ -1,0 +1,1 @@
+"""Plans for restoring a node, a region or a whole deployment from backups."""

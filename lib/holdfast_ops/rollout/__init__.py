@@ -1,0 +1,1 @@
+"""What a deployment runs: versions, images and the data format."""
