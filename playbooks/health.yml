@@ -21,7 +21,7 @@
       ignore_unreachable: true  # unreachable hosts are reported as findings, and must not change Ansible's exit code
 
     - name: Run holdfast health
-      when: inventory_hostname not in __region_down
+      when: inventory_hostname not in region_down_hosts
       ansible.builtin.command: holdfast health --json
       register: health_seen
       changed_when: false

@@ -15,13 +15,13 @@
 
     - name: Query locally on servers that the control machine cannot reach
       ansible.builtin.include_role: {name: dns_failover, tasks_from: observe_there}
-      when: not __dns_failover_observed.answers
+      when: not dns_failover_observed.answers
 
     - name: Record the answers
       ansible.builtin.set_fact:
         dns_failover_known: "{{ names_answers | selectattr('epoch', 'ge', 0) | list }}"
       vars:
-        names_answers: "{{ ansible_play_hosts | map('extract', hostvars, '__dns_failover_observed') | list }}"
+        names_answers: "{{ ansible_play_hosts | map('extract', hostvars, 'dns_failover_observed') | list }}"
 
 - name: Deploy the name servers
   hosts: name_servers

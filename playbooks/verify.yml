@@ -29,7 +29,7 @@
       ansible.builtin.import_role: {name: verify}
       vars:
         verify_recovery: "{{ lookup('recovery_kit', 'checklist') if inventory_hostname == groups.operations | first else {} }}"
-        verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
+        verify_more_items: "{{ monitoring_checklist['items'] | default([]) }}"
 
 - name: Report the checklist's results
   hosts: localhost

@@ -12,20 +12,18 @@
       ansible.builtin.set_fact:
         region_active: "{{ (serving_known | sort(attribute='epoch') | last).region }}"
       vars:
-        serving_known: "{{ ansible_play_hosts | map('extract', hostvars, '__redis_node_serving') | flatten }}"
+        serving_known: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_node_active_regions') | flatten }}"
       when: serving_known | length > 0
 
     # --limit may exclude the hosts that know the active region. A wrong guess would start a standby node as a primary, or an active node as a
     # replica.
     - name: Assert that the replication role of new nodes is known
       ansible.builtin.assert:
-        that: region_active is defined or ansible_limit is not defined or serving_new | length == 0
+        that: region_active is defined or ansible_limit is not defined or redis_node_new_nodes | length == 0
         fail_msg: >-
-          {{ serving_new | join(', ') }} has never run on {{ inventory_hostname }}, and no host in this run reports the active region. Rerun without --limit;
+          {{ redis_node_new_nodes | join(', ') }} has never run on {{ inventory_hostname }}, and no host in this run reports the active region. Rerun without --limit;
           hosts that are up to date stay unchanged. If no region is active yet, add -e region_active={{ region_active_at_first }}.
         quiet: true
-      vars:
-        serving_new: "{{ __redis_node_recorded.results | rejectattr('rc', 'eq', 0) | map(attribute='item.name') | list }}"
 
 - name: Check the inventory's regions against the nodes
   hosts: zones
@@ -59,7 +57,7 @@
       when:
         - backup_wanted | bool and not ansible_check_mode and not redis_node_follows_at_first | bool
         - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
-        - ansible_play_hosts | map('extract', hostvars, '__redis_node_unused') is all
+        - ansible_play_hosts | map('extract', hostvars, 'redis_node_unused') is all
 
 # Keep this play after the checks above. Otherwise empty hosts that fail them, and are then recovered from backups, would get a new deployment's data format.
 - name: Detect the data format
@@ -74,9 +72,9 @@
 
     - name: Correct the lock file
       ansible.builtin.include_role: {name: versions, tasks_from: format, apply: {tags: always}}
-      vars: {versions_data_format: "{{ __data_format_found }}"}
+      vars: {versions_data_format: "{{ data_format_detected }}"}
       when:
-        - __data_format_found | int != data_format_recorded | int
+        - data_format_detected | int != data_format_recorded | int
         - groups.zones | difference(ansible_play_hosts) | length == 0 and not ansible_check_mode
 
 # Join new nodes before any other node restarts, because the quorum needs their votes during a restart. If no active region is known, all nodes are new.
@@ -91,7 +89,7 @@
       when:
         - region_active is defined or ansible_limit is defined
         - region == region_active | default(region) and not ansible_check_mode
-        - __redis_node_voting | length < redis_node_nodes | length
+        - redis_node_voting | length < redis_node_nodes | length
       block:
         - name: Start the node
           ansible.builtin.include_role: {name: redis_node}
@@ -101,8 +99,8 @@
 
         - name: Repair the node and let it vote
           ansible.builtin.include_role: {name: restore, tasks_from: repair}
-          vars: {restore_nodes: "{{ __app_joined }}"}
-          when: __app_joined | length > 0
+          vars: {restore_nodes: "{{ app_joined_nodes }}"}
+          when: app_joined_nodes | length > 0
 
 - name: Deploy the Redis nodes
   hosts: zones
@@ -111,7 +109,7 @@
   # Deploy in parallel only if every host reports that it is unused. One that is unreachable or excluded by --limit may be serving.
   serial: &at_once >-
     {{ rollout_hosts_at_once | default('100%' if hostvars is defined and groups.zones | map('extract', hostvars)
-                                                 | map(attribute='__redis_node_unused', default=false) is all else 1) }}
+                                                 | map(attribute='redis_node_unused', default=false) is all else 1) }}
   roles:
     - {role: redis_node, tags: [redis_node]}
 
@@ -136,10 +134,10 @@
   become: true
   tags: [app]
   tasks:
-    # __redis_node_roles is up to date: the first play read it, and it was read again on every host that started a node.
+    # redis_node_roles is up to date: the first play read it, and it was read again on every host that started a node.
     - name: Assign identities to new nodes
       ansible.builtin.include_role: {name: app, tasks_from: bootstrap}
-      when: __redis_node_roles.values() | unique == ['primary']
+      when: redis_node_roles.values() | unique == ['primary']
 
 - name: Deploy the app instances and edges
   hosts: zones

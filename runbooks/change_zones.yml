@@ -51,7 +51,7 @@
 
     - name: Check that the nodes vote
       ansible.builtin.include_role: {name: membership, tasks_from: preflight}
-      when: inventory_hostname == __membership_plan.asked
+      when: inventory_hostname == membership_change.asked
 
     - name: Allow the inventory to differ from the deployed nodes
       ansible.builtin.set_fact: {region_changes_nodes: true}
@@ -79,8 +79,8 @@
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
-        evidence_name: "{{ __membership_plan.serving }}"
-        evidence_plan: "{{ __membership_plan.lines }}"
+        evidence_name: "{{ membership_change.serving }}"
+        evidence_plan: "{{ membership_change.lines }}"
 
 - name: "4 Prepare: mark the change as started"
   hosts: *all
@@ -93,12 +93,12 @@
 
     - name: Remove the departing hosts from monitoring
       ansible.builtin.include_role: {name: monitoring}
-      when: __membership_plan.leaving | length > 0 and inventory_hostname in monitors_there
+      when: membership_change.leaving | length > 0 and inventory_hostname in monitors_there
 
     - name: Use both old and new nodes during the change
       ansible.builtin.set_fact:
-        regions: "{{ __membership_plan.during }}"
-        app_changing_nodes: "{{ __membership_plan.note.changing }}"
+        regions: "{{ membership_change.during }}"
+        app_changing_nodes: "{{ membership_change.note.changing }}"
 
 - name: "4 Prepare: drain departing hosts"
   hosts: *leaving
@@ -126,18 +126,18 @@
   tasks:
     - name: Renew the lock and record the new membership
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {nodes: "{{ __membership_plan.wanted }}", without: "{{ __membership_plan.without }}"}}
+      vars: {evidence_facts: {nodes: "{{ membership_change.wanted }}", without: "{{ membership_change.without }}"}}
 
     - name: Add and remove nodes one at a time
       ansible.builtin.include_role: {name: membership, tasks_from: change}
-      when: inventory_hostname == __membership_plan.asked and not ansible_check_mode
+      when: inventory_hostname == membership_change.asked and not ansible_check_mode
 
     - name: Record which nodes have left
       ansible.builtin.import_role: {name: membership, tasks_from: left}
 
     - name: Use only the inventory's nodes from here on
       ansible.builtin.set_fact:
-        regions: "{{ __membership_plan.after }}"
+        regions: "{{ membership_change.after }}"
         app_changing_nodes: []
 
 - name: "5 Switch: reconfigure app instances"
@@ -197,13 +197,13 @@
   tasks:
     - name: Reconfigure the remaining nodes
       ansible.builtin.include_role: {name: redis_node}
-      when: __membership_plan.leaving | length > 0 and inventory_hostname in groups.zones
+      when: membership_change.leaving | length > 0 and inventory_hostname in groups.zones
 
     - *retire
 
     - name: Close the firewall to the departed hosts
       ansible.builtin.include_role: {name: firewall}
-      when: __membership_plan.leaving | length > 0
+      when: membership_change.leaving | length > 0
 
     - *done
 

@@ -26,10 +26,10 @@
             say: >-
               '{{ to | default('') }}' is not a version. Omit it to deploy what playbooks/images.yml recorded, or give -e to=<version in the inventory's
               versions.lock.yml>, such as 3f2a91c2-5b1e0c.
-          - right: "{{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
+          - right: "{{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
-              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e: it could not be rolled back, and the
-              next playbook would undo it. Set it in the inventory.
+              {{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e: it could not be rolled back,
+              and the next playbook would undo it. Set it in the inventory.
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -53,7 +53,7 @@
       ansible.builtin.import_role: {name: redis_node, tasks_from: observe}
 
     - name: Group the hosts by region state
-      ansible.builtin.group_by: {key: "versions_{{ 'serving' if __redis_node_roles.values() | unique == ['primary'] else 'standing_by' }}"}
+      ansible.builtin.group_by: {key: "versions_{{ 'serving' if redis_node_roles.values() | unique == ['primary'] else 'standing_by' }}"}
 
     - name: Read the running version
       ansible.builtin.import_role: {name: versions, tasks_from: look}
@@ -63,7 +63,7 @@
 
     - name: Apply its images and settings to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
-      loop: "{{ __versions_found | versions_values(inventory_hostname) | dict2items if __versions_found else [] }}"
+      loop: "{{ versions_requested | versions_values(inventory_hostname) | dict2items if versions_requested else [] }}"
 
     - name: Show what would change
       ansible.builtin.import_role: {name: versions, tasks_from: plan}
@@ -76,25 +76,25 @@
   tasks:
     - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {from_version: "{{ __versions_from }}", to_version: "{{ __versions_to }}"}}
+      vars: {evidence_facts: {from_version: "{{ versions_source }}", to_version: "{{ versions_target }}"}}
 
     - name: Pull the images
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
-      when: __versions_any and not ansible_check_mode
+      when: versions_rollout_needed and not ansible_check_mode
 
     # A new version may use keys and commands that the running one does not.
     - name: Update the nodes' ACLs
       ansible.builtin.include_role: {name: redis_node, tasks_from: users}
-      when: __versions_any and not ansible_check_mode
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Measure the baseline as a client
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
-      when: __versions_any and not ansible_check_mode
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Record the running version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
-      vars: {versions_running: "{{ __versions_from }}"}
-      when: __versions_any and not ansible_check_mode
+      vars: {versions_running: "{{ versions_source }}"}
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Register the rollback of the version records
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
@@ -103,9 +103,9 @@
           # This undo step runs last, to record the restored lock files. Otherwise other checkouts would be refused for lacking changes that are never
           # committed.
           - {role: evidence, tasks_from: deployed}
-          - {role: images, tasks_from: record, vars: {images_recorded: "{{ __versions_from }}"}}
-          - {role: versions, tasks_from: leave, vars: {versions_running: "{{ __versions_to }}"}}
-      when: __versions_any and not ansible_check_mode
+          - {role: images, tasks_from: record, vars: {images_recorded: "{{ versions_source }}"}}
+          - {role: versions, tasks_from: leave, vars: {versions_running: "{{ versions_target }}"}}
+      when: versions_rollout_needed and not ansible_check_mode
 
 - name: "4 Prepare: roll out zone by zone"
   hosts: versions_serving:versions_standing_by
@@ -114,12 +114,12 @@
   any_errors_fatal: true
   tags: always
   vars:
-    gets_app: "{{ 'app' in __versions_behind and not ansible_check_mode }}"
-    gets_edge: "{{ 'edge' in __versions_behind and not ansible_check_mode }}"
-    is_first: "{{ inventory_hostname == __versions_first }}"
+    gets_app: "{{ 'app' in versions_outdated_images and not ansible_check_mode }}"
+    gets_edge: "{{ 'edge' in versions_outdated_images and not ansible_check_mode }}"
+    is_first: "{{ inventory_hostname == versions_canary_host }}"
     is_asked: "{{ inventory_hostname in groups.versions_serving }}"
     drill_changed: "{{ groups.versions_serving[:groups.versions_serving.index(inventory_hostname) + 1] | map('extract', hostvars, 'zone') | list }}"
-    zone_before: "{{ {'preflight_passed': true} | combine(__versions_from | versions_values(inventory_hostname)) }}"
+    zone_before: "{{ {'preflight_passed': true} | combine(versions_source | versions_values(inventory_hostname)) }}"
     preflight_passed: true
   tasks:
     - name: Register the rollback of this zone
@@ -168,21 +168,21 @@
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
-      when: __versions_any
+      when: versions_rollout_needed
 
     - name: Check containers, logs and metrics
       ansible.builtin.include_role: {name: app, tasks_from: verify}
-      when: __versions_any and not ansible_check_mode
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Record the new version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
-      vars: {versions_running: "{{ __versions_to }}"}
-      when: __versions_any and not ansible_check_mode
+      vars: {versions_running: "{{ versions_target }}"}
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Record the deployed images
       ansible.builtin.include_role: {name: images, tasks_from: record}
-      vars: {images_recorded: "{{ __versions_to }}"}
-      when: __versions_any and not ansible_check_mode
+      vars: {images_recorded: "{{ versions_target }}"}
+      when: versions_rollout_needed and not ansible_check_mode
 
 # A failure here must not roll the new version back, so it is only a warning.
 - name: "8 Close: back up the inventory"

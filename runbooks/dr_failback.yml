@@ -78,10 +78,10 @@
 
     - name: Share the epoch with the other hosts
       ansible.builtin.set_fact:
-        serving_epoch: "{{ __region_seen.epoch }}"
+        serving_epoch: "{{ region_status.epoch }}"
         # Whether the hosts carry out the switchover themselves. The control machine does it instead if they run an older release, or if an interrupted run left
         # a node fenced.
-        by_workers: "{{ __region_switchover_supported and 'fenced' not in __region_seen.nodes.values() | map(attribute='state', default='') }}"
+        by_workers: "{{ region_switchover_supported and 'fenced' not in region_status.nodes.values() | map(attribute='state', default='') }}"
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -133,7 +133,7 @@
       vars: {region_planned: true}
 
     - name: Share the plan with the other hosts
-      ansible.builtin.set_fact: {plan: "{{ __region_plan }}"}
+      ansible.builtin.set_fact: {plan: "{{ region_promotion_plan }}"}
       delegate_to: localhost
       delegate_facts: true
       run_once: true

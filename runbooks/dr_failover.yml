@@ -54,8 +54,8 @@
 
     - name: Check that automatic failover is armed for this region
       ansible.builtin.assert:
-        that: __region_auto.state == 'armed' and __region_auto.claimable
-        fail_msg: "{{ to }} would not take over by itself: {{ __region_auto.reason or 'it is the active region' }}. Nothing was changed."
+        that: region_auto_failover.state == 'armed' and region_auto_failover.claimable
+        fail_msg: "{{ to }} would not take over by itself: {{ region_auto_failover.reason or 'it is the active region' }}. Nothing was changed."
         quiet: true
       when: failover_by_itself
 
@@ -88,9 +88,9 @@
 
     - name: Share the plan with the other hosts
       ansible.builtin.set_fact:
-        plan: "{{ {'epoch': 0, 'loss': [], 'behind': []} if failover_by_itself else __region_plan }}"
+        plan: "{{ {'epoch': 0, 'loss': [], 'behind': []} if failover_by_itself else region_promotion_plan }}"
         # Whether to claim the armed witness. Fencing is then optional, because the old region stops serving when its leases expire.
-        claims: "{{ __region_auto.claimable | default(false) and accept_unfenced | default('') == '' }}"
+        claims: "{{ region_auto_failover.claimable | default(false) and accept_unfenced | default('') == '' }}"
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -205,7 +205,7 @@
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
-      when: __drill_missing | length == 0
+      when: drill_missing_credentials | length == 0
 
 - name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
@@ -220,12 +220,12 @@
     - name: Warn that the failover was not verified
       ansible.builtin.debug:
         msg: >-
-          WARNING: switched, not verified. {{ to }} is active, but the client test was skipped because {{ __drill_missing | join(' and ') }} is missing. Run
-          `sudo holdfast health` on a host in {{ to }} and check an application.
+          WARNING: switched, not verified. {{ to }} is active, but the client test was skipped because {{ drill_missing_credentials | join(' and ') }} is
+          missing. Run `sudo holdfast health` on a host in {{ to }} and check an application.
       run_once: true
-      when: __drill_missing | length > 0 and not ansible_check_mode
+      when: drill_missing_credentials | length > 0 and not ansible_check_mode
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
       vars:
-        evidence_facts: "{{ {'outcome': 'switched, not verified'} if __drill_missing else {} }}"
+        evidence_facts: "{{ {'outcome': 'switched, not verified'} if drill_missing_credentials else {} }}"

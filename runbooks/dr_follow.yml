@@ -57,7 +57,7 @@
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
     - name: Share the epoch with the other hosts
-      ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}", serving_region: "{{ region }}"}
+      ansible.builtin.set_fact: {serving_epoch: "{{ region_status.epoch }}", serving_region: "{{ region }}"}
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -89,7 +89,7 @@
 
     - name: Point the DNS records at the active region
       ansible.builtin.include_role: {name: dns_failover, tasks_from: point}
-      when: __dns_failover_observed.region == to
+      when: dns_failover_observed.region == to
 
 - name: "4 Prepare: export unreplicated writes"
   hosts: region_{{ to | default('') }}

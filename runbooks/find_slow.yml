@@ -66,7 +66,7 @@
     - &tell
       name: Report the slow part
       ansible.builtin.import_role: {name: slow, tasks_from: tell}
-      vars: {slow_client: "{{ __drill_times }}"}
+      vars: {slow_client: "{{ drill_client_timings }}"}
 
     - name: Check that the part can be stopped or started
       ansible.builtin.include_role: {name: slow, tasks_from: plan}
@@ -85,7 +85,7 @@
       vars:
         evidence_name: "{{ out | default(back) }}"
         evidence_plan:
-          - "{{ 'Stop' if out is defined else 'Start' }} {{ (__slow_plan.replicas + __slow_plan.nodes) | join(', ') }} on {{ __slow_plan.host }}"
+          - "{{ 'Stop' if out is defined else 'Start' }} {{ (slow_plan.replicas + slow_plan.nodes) | join(', ') }} on {{ slow_plan.host }}"
           - "{{ 'The rest keeps serving; it stays out until -e back=' ~ out if out is defined else 'It returns to service' }}"
       when: part_named
 
@@ -96,10 +96,10 @@
   tags: always
   vars: &here
     part_named: "{{ out is defined or back is defined }}"
-    part_here: "{{ part_named and inventory_hostname == __slow_plan.host }}"
-    app_only: "{{ __slow_plan.replicas }}"
-    redis_node_only: "{{ __slow_plan.nodes }}"
-    restore_nodes: "{{ __slow_plan.nodes }}"
+    part_here: "{{ part_named and inventory_hostname == slow_plan.host }}"
+    app_only: "{{ slow_plan.replicas }}"
+    redis_node_only: "{{ slow_plan.nodes }}"
+    restore_nodes: "{{ slow_plan.nodes }}"
   tasks:
     - name: Renew the lock and record the part
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -109,19 +109,19 @@
     # Drain the app instances first, so that the edge forwards to other zones before the node stops.
     - name: Drain the app instances
       ansible.builtin.include_role: {name: app, tasks_from: drain}
-      when: part_here and out is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode
+      when: part_here and out is defined and slow_plan.replicas | length > 0 and not ansible_check_mode
 
     - name: Stop the node if the others have a quorum
       ansible.builtin.include_role: {name: redis_node, tasks_from: leave}
-      when: part_here and out is defined and __slow_plan.nodes | length > 0 and not ansible_check_mode
+      when: part_here and out is defined and slow_plan.nodes | length > 0 and not ansible_check_mode
 
     - name: Start the node
       ansible.builtin.include_role: {name: restore, tasks_from: start}
-      when: part_here and back is defined and __slow_plan.nodes | length > 0 and not ansible_check_mode
+      when: part_here and back is defined and slow_plan.nodes | length > 0 and not ansible_check_mode
 
     - name: Start the app instances
       ansible.builtin.include_role: {name: app, tasks_from: start}
-      when: part_here and back is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode
+      when: part_here and back is defined and slow_plan.replicas | length > 0 and not ansible_check_mode
 
 - name: "6 Verify: measure again"
   hosts: zones

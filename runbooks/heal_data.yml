@@ -48,7 +48,7 @@
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
     - name: Group the hosts by region state
-      ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
+      ansible.builtin.group_by: {key: "side_{{ restore_region_side }}"}
 
 - name: "2 Preflight: compare the nodes"
   hosts: side_restored
@@ -70,9 +70,9 @@
       vars:
         evidence_name: "{{ region }}"
         evidence_plan:
-          - "Write the newest version of {{ __region_differences.healable }} keys to the nodes in {{ region }} that lack it; all nodes keep voting"
+          - "Write the newest version of {{ region_differences.healable }} keys to the nodes in {{ region }} that lack it; all nodes keep voting"
           - "Writes with an unknown outcome become committed, as they would by read repair"
-      when: __region_differences.healable > 0
+      when: region_differences.healable > 0
 
 - name: "5 Switch: repair the keys"
   hosts: side_restored
@@ -82,11 +82,11 @@
   tasks:
     - name: Renew the lock and record the differences
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {differences: "{{ __region_differences.causes }}"}}
+      vars: {evidence_facts: {differences: "{{ region_differences.causes }}"}}
 
     - name: Repair the keys
       ansible.builtin.include_role: {name: region, tasks_from: heal}
-      when: __region_differences.healable > 0 and not ansible_check_mode
+      when: region_differences.healable > 0 and not ansible_check_mode
 
 - name: "6 Verify: compare again"
   hosts: side_restored
@@ -96,7 +96,7 @@
   tasks:
     - name: Check that no repairable difference remains
       ansible.builtin.include_role: {name: region, tasks_from: healed}
-      when: (__region_differences.healable > 0 or __region_differences.unread | length > 0) and not ansible_check_mode
+      when: (region_differences.healable > 0 or region_differences.unread | length > 0) and not ansible_check_mode
 
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}

@@ -60,7 +60,7 @@
       ansible.builtin.import_role: {name: region, tasks_from: opening}
 
     - name: Share the plan with the other hosts
-      ansible.builtin.set_fact: {opening: "{{ __region_opening }}"}
+      ansible.builtin.set_fact: {opening: "{{ region_opening_plan }}"}
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -81,7 +81,7 @@
     # Compare the epochs on the control machine, because the regions may be unable to reach each other.
     - name: Choose an epoch that is unused in both regions
       ansible.builtin.set_fact:
-        opening: "{{ hostvars.localhost.opening | combine({'epoch': [hostvars.localhost.opening.epoch, __region_closed_below | int] | max}) }}"
+        opening: "{{ hostvars.localhost.opening | combine({'epoch': [hostvars.localhost.opening.epoch, region_unused_epoch | int] | max}) }}"
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -182,7 +182,7 @@
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
-      when: __drill_missing | length == 0
+      when: drill_missing_credentials | length == 0
 
 - name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
@@ -201,4 +201,4 @@
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
       vars:
-        evidence_facts: "{{ {'outcome': 'switched, not verified'} if __drill_missing else {} }}"
+        evidence_facts: "{{ {'outcome': 'switched, not verified'} if drill_missing_credentials else {} }}"

@@ -60,8 +60,8 @@
     recovery_regions: "{{ regions }}"
     recovery_to: "{{ to | default('newest', true) | utc_timestamp }}"
     recovery_without: "{{ without | default('') }}"
-    recovery_hosts: "{{ groups.zones | map('extract', hostvars, '__recovery_host') | list }}"
-    recovery_plan: "{{ hostvars[groups.operations | first].__recovery_plan }}"
+    recovery_hosts: "{{ groups.zones | map('extract', hostvars, 'recovery_host_state') | list }}"
+    recovery_plan: "{{ hostvars[groups.operations | first].recovery_planned }}"
     restores: "{{ not recovery_plan.activated and not ansible_check_mode }}"
     own_nodes: "{{ restore_host_nodes | map(attribute='name') if region == recovery_plan.region else [] }}"
     restore_from: repository

@@ -66,13 +66,13 @@
 
     - name: Check that the other nodes have a quorum
       ansible.builtin.include_role: {name: upkeep, tasks_from: others}
-      vars: {upkeep_nodes: "{{ __upkeep_plan.nodes }}"}
-      when: __upkeep_plan.votes and inventory_hostname == __upkeep_plan.asked
+      vars: {upkeep_nodes: "{{ upkeep_replace_plan.nodes }}"}
+      when: upkeep_replace_plan.votes and inventory_hostname == upkeep_replace_plan.asked
 
     - name: Check whether the old host still runs at its old address
       ansible.builtin.include_role: {name: upkeep, tasks_from: before}
-      vars: {upkeep_nodes: "{{ __upkeep_plan.nodes }}"}
-      when: __upkeep_plan.before != '' and inventory_hostname == __upkeep_plan.asked
+      vars: {upkeep_nodes: "{{ upkeep_replace_plan.nodes }}"}
+      when: upkeep_replace_plan.before != '' and inventory_hostname == upkeep_replace_plan.asked
 
 - name: "2 Preflight: check the inventory"
   ansible.builtin.import_playbook: ../playbooks/preflight.yml
@@ -87,7 +87,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ host }}"
-        evidence_plan: "{{ __upkeep_steps }}"
+        evidence_plan: "{{ upkeep_replace_steps }}"
 
 - name: "4 Prepare: mark the new host"
   hosts: *host
@@ -98,7 +98,7 @@
     - name: Mark the empty host as the replacement
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
       vars: {upkeep_work: replace}
-      when: not __upkeep_plan.lives
+      when: not upkeep_replace_plan.lives
 
 - name: "5 Switch: drain the old host"
   hosts: *host
@@ -109,16 +109,16 @@
   tasks:
     - name: Renew the lock and record the replacement
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {replaced: "{{ host }}", old_one_lives: "{{ __upkeep_plan.lives }}"}}
+      vars: {evidence_facts: {replaced: "{{ host }}", old_one_lives: "{{ upkeep_replace_plan.lives }}"}}
 
     - name: Drain the old host
       ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
-      when: __upkeep_plan.lives and __upkeep_plan.nodes | length > 0 and not ansible_check_mode
+      when: upkeep_replace_plan.lives and upkeep_replace_plan.nodes | length > 0 and not ansible_check_mode
 
     - name: Drain the old host at its old address
       ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
-      vars: {ansible_host: "{{ __upkeep_plan.before_ssh }}"}
-      when: not ansible_check_mode and hostvars[__upkeep_plan.asked or inventory_hostname].__upkeep_before_runs | default(false)
+      vars: {ansible_host: "{{ upkeep_replace_plan.before_ssh }}"}
+      when: not ansible_check_mode and hostvars[upkeep_replace_plan.asked or inventory_hostname].upkeep_old_host_running | default(false)
 
 - name: "5 Switch: stop if the old host is still in place"
   hosts: *all
@@ -126,7 +126,7 @@
   tags: always
   tasks:
     - name: Stop until the machine has been swapped
-      when: __upkeep_plan.lives
+      when: upkeep_replace_plan.lives
       block:
         - name: Show the next step
           ansible.builtin.debug:
@@ -186,7 +186,9 @@
   tasks:
     - name: Check that the replicas of its nodes have reconnected
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
-      when: __upkeep_plan.votes and inventory_hostname != host and upkeep_nodes | intersect(__upkeep_plan.nodes) | length > 0 and not ansible_check_mode
+      when:
+        - upkeep_replace_plan.votes and inventory_hostname != host
+        - upkeep_nodes | intersect(upkeep_replace_plan.nodes) | length > 0 and not ansible_check_mode
 
 - name: "6 Verify: check the new host"
   hosts: *host
@@ -196,7 +198,7 @@
   tasks:
     - name: Check that the host is healthy
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
-      when: __upkeep_plan.nodes | length > 0 and not ansible_check_mode
+      when: upkeep_replace_plan.nodes | length > 0 and not ansible_check_mode
 
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}

@@ -47,7 +47,7 @@
 
     - name: Take a fresh backup if the newest predates the target time
       ansible.builtin.import_role: {name: restore, tasks_from: refresh}
-      vars: {restore_to: "{{ backup_drill_to }}", restore_backups: "{{ __backup_drilled }}"}
+      vars: {restore_to: "{{ backup_drill_to }}", restore_backups: "{{ backup_drill_selection }}"}
 
 - name: "6 Verify: test the backups"
   hosts: operations
@@ -62,15 +62,15 @@
     - name: Record the results and timings
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars:
-        evidence_facts: {moment: "{{ backup_drill_to }}", restores: "{{ __backup_drill_results | default([]) }}"}
+        evidence_facts: {moment: "{{ backup_drill_to }}", restores: "{{ backup_drill_results | default([]) }}"}
 
     - name: Check that every backup passed
       ansible.builtin.assert:
-        that: __backup_drill_bad | length == 0
-        fail_msg: "{{ __backup_drill_bad | map(attribute='host') | zip(__backup_drill_bad | map(attribute='why')) | map('join', ': ') | join('; ') }}"
-        success_msg: "{{ __backup_drill_results | length }} backups restored, started three times and compared key by key"
+        that: failed_restores | length == 0
+        fail_msg: "{{ failed_restores | map(attribute='host') | zip(failed_restores | map(attribute='why')) | map('join', ': ') | join('; ') }}"
+        success_msg: "{{ backup_drill_results | length }} backups restored, started three times and compared key by key"
       vars:
-        __backup_drill_bad: "{{ __backup_drill_results | rejectattr('event', 'eq', 'RESTORE_VERIFIED') | list }}"
+        failed_restores: "{{ backup_drill_results | rejectattr('event', 'eq', 'RESTORE_VERIFIED') | list }}"
       when: not ansible_check_mode
 
 - name: "8 Close: release the lock"
@@ -81,4 +81,4 @@
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
       vars:
-        evidence_facts: {moment: "{{ to | default('newest') | utc_timestamp }}", restores: "{{ __backup_drill_results | default([]) }}"}
+        evidence_facts: {moment: "{{ to | default('newest') | utc_timestamp }}", restores: "{{ backup_drill_results | default([]) }}"}

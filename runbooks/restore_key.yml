@@ -58,7 +58,7 @@
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
     - name: Group the hosts by region state
-      ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
+      ansible.builtin.group_by: {key: "side_{{ restore_region_side }}"}
 
 - name: "2 Preflight: read the keys from backups"
   hosts: side_restored
@@ -66,16 +66,16 @@
   any_errors_fatal: true
   tags: always
   vars: &restore
-    restore_nodes: "{{ __restore_region_names }}"
+    restore_nodes: "{{ restore_region_included_nodes }}"
     restore_to: "{{ to | default('') | utc_timestamp }}"
-    restore_region_private_nodes: "{{ __restore_region_names }}"
+    restore_region_private_nodes: "{{ restore_region_included_nodes }}"
     restore_region_extracts: "{{ drill_directory }}"
     drill_extracts_directory: "{{ drill_directory }}"
     drill_replay_file: "{{ drill_directory }}/then.jsonl"
     drill_replay_urls: "{{ drill_urls }}"
     drill_face: "{{ face | default('cp') }}"
     drill_region: "{{ region }}"
-    drill_epoch: "{{ __restore_region_epoch }}"
+    drill_epoch: "{{ restore_region_active_epoch }}"
     write_wanted: "{{ write | default(false) | bool }}"
   tasks:
     - name: Check the keys and the target time
@@ -86,7 +86,7 @@
 
     - name: Register cleanup of the staged data
       ansible.builtin.import_role: {name: evidence, tasks_from: undo}
-      vars: {evidence_undo: [{role: restore, tasks_from: remove, always: true, vars: {restore_nodes: "{{ __restore_region_names }}"}}]}
+      vars: {evidence_undo: [{role: restore, tasks_from: remove, always: true, vars: {restore_nodes: "{{ restore_region_included_nodes }}"}}]}
 
     # The nodes keep serving while the data is staged.
     - name: Stage the restored data
@@ -109,7 +109,7 @@
           ended, run `tofu force-unlock ID`; `tofu plan` shows the ID.
         quiet: true
       vars:
-        locked_states: "{{ (__drill_beside.stdout_lines | last | from_json).locked | default([]) | length }}"
+        locked_states: "{{ (drill_current_values.stdout_lines | last | from_json).locked | default([]) | length }}"
       run_once: true
       when: write_wanted | bool and not ansible_check_mode
 

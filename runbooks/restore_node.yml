@@ -92,7 +92,7 @@
   tags: always
   vars:
     <<: *restore
-    confirm_found: "{{ (__restore_found | default([{'source': 'undo'}])) | first }}"
+    confirm_found: "{{ (restore_sources | default([{'source': 'undo'}])) | first }}"
     confirm_what:
       host: "its state at {{ confirm_found.moment | default('') }}, from the local backup ({{ confirm_found.bytes | default(0) }} bytes)"
       repository: "its state at {{ confirm_found.moment | default('') }}, from the repository ({{ confirm_found.bytes | default(0) }} bytes)"
@@ -133,7 +133,7 @@
   tasks:
     - name: Renew the lock and record the restore source
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {restored: "{{ __restore_found | default([{'source': 'undo', 'run': restore_undo}]) | first }}"}}
+      vars: {evidence_facts: {restored: "{{ restore_sources | default([{'source': 'undo', 'run': restore_undo}]) | first }}"}}
 
     # Another node may have failed while the data was being staged.
     - name: Check again that the other nodes have a quorum

@@ -56,7 +56,7 @@
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
     - name: Group the hosts by region state
-      ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
+      ansible.builtin.group_by: {key: "side_{{ restore_region_side }}"}
 
 - name: "2 Preflight: stage and preview the restore"
   hosts: side_restored
@@ -64,17 +64,17 @@
   any_errors_fatal: true
   tags: always
   vars: &restore
-    restore_nodes: "{{ __restore_region_left }}"
-    restore_to: "{{ __restore_region_plan.to or 'newest' }}"
-    restore_undo: "{{ __restore_region_plan.undo }}"
+    restore_nodes: "{{ restore_region_pending_nodes }}"
+    restore_to: "{{ restore_region_planned.to or 'newest' }}"
+    restore_undo: "{{ restore_region_planned.undo }}"
     restore_undo_again: false
-    restore_run: "{{ __restore_region_plan.run }}"
-    restore_region_plan: "{{ __restore_region_plan }}"
-    restore_region_private_nodes: "{{ __restore_region_left }}"
-    region_epoch: "{{ __restore_region_plan.fence }}"
+    restore_run: "{{ restore_region_planned.run }}"
+    restore_region_plan: "{{ restore_region_planned }}"
+    restore_region_private_nodes: "{{ restore_region_pending_nodes }}"
+    region_epoch: "{{ restore_region_planned.fence }}"
     region_reason: "{{ reason }}"
-    forward: "{{ __restore_region_plan.to != '' and __restore_region_left | length > 0 }}"
-    backward: "{{ __restore_region_plan.undo != '' and __restore_region_left | length > 0 }}"
+    forward: "{{ restore_region_planned.to != '' and restore_region_pending_nodes | length > 0 }}"
+    backward: "{{ restore_region_planned.undo != '' and restore_region_pending_nodes | length > 0 }}"
   tasks:
     - name: Plan the restore and choose the epochs
       ansible.builtin.import_role: {name: restore_region, tasks_from: plan}
@@ -98,7 +98,7 @@
 
     - name: Compare it with the current data
       ansible.builtin.include_role: {name: restore_region, tasks_from: preview}
-      when: forward | bool and not ansible_check_mode and not __restore_region_plan.begun
+      when: forward | bool and not ansible_check_mode and not restore_region_planned.begun
 
 - name: "3 Confirm: review the plan"
   hosts: side_restored
@@ -111,7 +111,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ region }}"
-        evidence_plan: "{{ __restore_region_plan.lines + __restore_region_previews | default([]) + __restore_region_examples | default([]) }}"
+        evidence_plan: "{{ restore_region_planned.lines + restore_region_preview_lines | default([]) + restore_region_example_lines | default([]) }}"
 
 - name: "5 Switch: swap the data"
   hosts: side_restored
@@ -122,23 +122,23 @@
   tasks:
     - name: Renew the lock and record the plan
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {plan: "{{ __restore_region_plan }}", preview: "{{ __restore_region_previews | default([]) }}"}}
+      vars: {evidence_facts: {plan: "{{ restore_region_planned }}", preview: "{{ restore_region_preview_lines | default([]) }}"}}
 
     - name: Mark the restore as started
       ansible.builtin.import_role: {name: restore_region, tasks_from: begin}
 
     - name: Start nodes that an interrupted run left stopped
       ansible.builtin.include_role: {name: restore, tasks_from: start}
-      vars: {restore_nodes: "{{ __restore_region_names | difference(__restore_region_half) }}"}
-      when: __restore_region_plan.begun
+      vars: {restore_nodes: "{{ restore_region_included_nodes | difference(restore_region_half_swapped_nodes) }}"}
+      when: restore_region_planned.begun
 
     - name: Fence the region
       ansible.builtin.include_role: {name: region, tasks_from: fence}
-      when: __restore_region_fences
+      when: restore_region_needs_fence
 
     - name: Check that every node is fenced, or lift the fence
       ansible.builtin.include_role: {name: restore_region, tasks_from: fenced}
-      when: __restore_region_fences
+      when: restore_region_needs_fence
 
     - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}

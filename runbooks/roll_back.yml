@@ -25,10 +25,10 @@
         evidence_arguments:
           - right: "{{ to | default('') | trim | lower is match('^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
             say: "to is '{{ to | default('') }}'. Give -e to=previous or -e to=<version in the inventory's versions.lock.yml>, such as 3f2a91c2-5b1e0c."
-          - right: "{{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
+          - right: "{{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
-              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e, because the version has its own
-              settings. Omit it.
+              {{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e, because the version has its
+              own settings. Omit it.
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -55,7 +55,7 @@
 
     - name: Apply its images and settings to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
-      loop: "{{ __versions_found | versions_values(inventory_hostname) | dict2items }}"
+      loop: "{{ versions_requested | versions_values(inventory_hostname) | dict2items }}"
 
     - name: Show what would change
       ansible.builtin.import_role: {name: versions, tasks_from: plan}
@@ -72,7 +72,7 @@
       vars:
         evidence_name: "{{ to | string }}"
         evidence_confirmed: "{{ to | string }}"
-        evidence_plan: ["Roll back to {{ __versions_to.version }}: one zone per region first, then two at a time"]
+        evidence_plan: ["Roll back to {{ versions_target.version }}: one zone per region first, then two at a time"]
 
 - name: "4 Prepare: pull images"
   hosts: zones
@@ -82,11 +82,11 @@
   tasks:
     - name: Pull the images
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
-      when: __versions_any and not ansible_check_mode
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Check the image against automatic failover
       ansible.builtin.include_role: {name: app, tasks_from: leases}
-      when: witness_wanted | bool and __versions_any and not ansible_check_mode
+      when: witness_wanted | bool and versions_rollout_needed and not ansible_check_mode
 
 - name: "5 Switch: record the rollback"
   hosts: zones
@@ -96,18 +96,18 @@
   tasks:
     - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {from_version: "{{ __versions_from }}", to_version: "{{ __versions_to }}"}}
+      vars: {evidence_facts: {from_version: "{{ versions_source }}", to_version: "{{ versions_target }}"}}
 
     # Do this first, so that no playbook redeploys the bad version even if this run is interrupted.
     - name: Mark the current version as rolled back
       ansible.builtin.include_role: {name: versions, tasks_from: leave}
-      vars: {versions_running: "{{ __versions_from }}", versions_why: "{{ reason }}"}
-      when: __versions_any and __versions_from != __versions_to and not ansible_check_mode
+      vars: {versions_running: "{{ versions_source }}", versions_why: "{{ reason }}"}
+      when: versions_rollout_needed and versions_source != versions_target and not ansible_check_mode
 
     - name: Record the deployed images
       ansible.builtin.include_role: {name: images, tasks_from: record}
-      vars: {images_recorded: "{{ __versions_to }}"}
-      when: __versions_any and not ansible_check_mode
+      vars: {images_recorded: "{{ versions_target }}"}
+      when: versions_rollout_needed and not ansible_check_mode
 
     - name: Record the checkout with its lock files
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
@@ -131,15 +131,15 @@
   tasks:
     - name: Replace the app instances
       ansible.builtin.include_role: {name: app}
-      when: "'app' in __versions_behind and not ansible_check_mode"
+      when: "'app' in versions_outdated_images and not ansible_check_mode"
 
     - name: Replace the edge
       ansible.builtin.include_role: {name: edge}
-      when: "'edge' in __versions_behind and not ansible_check_mode"
+      when: "'edge' in versions_outdated_images and not ansible_check_mode"
 
     - name: Wait for all instances to be ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
-      when: __versions_behind | length > 0 and not ansible_check_mode
+      when: versions_outdated_images | length > 0 and not ansible_check_mode
 
 - name: "6 Verify: test as a client"
   hosts: zones
@@ -150,12 +150,12 @@
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
-      when: __versions_any
+      when: versions_rollout_needed
 
     - name: Record the running version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
-      vars: {versions_running: "{{ __versions_to }}"}
-      when: __versions_any and not ansible_check_mode
+      vars: {versions_running: "{{ versions_target }}"}
+      when: versions_rollout_needed and not ansible_check_mode
 
 - name: "8 Close: release the lock"
   hosts: zones

@@ -51,7 +51,7 @@
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       # Do not require a token if this run replaces the tokens: that is how operators recover from a lost one.
-      vars: {drill_credentials: "{{ ['ca'] if 'tokens' in __rotation_kinds and 'use' in __rotation_plan else ['token', 'ca'] }}"}
+      vars: {drill_credentials: "{{ ['ca'] if 'tokens' in rotation_selected_kinds and 'use' in rotation_planned_steps else ['token', 'ca'] }}"}
 
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
@@ -62,7 +62,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ stage }}"
-        evidence_plan: ["Rotate {{ __rotation_kinds | join(', ') }}: {{ __rotation_plan | join(', then ') }}"]
+        evidence_plan: ["Rotate {{ rotation_selected_kinds | join(', ') }}: {{ rotation_planned_steps | join(', then ') }}"]
 
 - name: "4 Prepare: accept the new secrets"
   hosts: zones:operations
@@ -74,20 +74,20 @@
   tasks: &rotate
     - name: Advance the rotation to this stage
       ansible.builtin.include_role: {name: rotation, tasks_from: advance}
-      when: rotation_step in __rotation_steps
+      when: rotation_step in rotation_steps_to_run
 
     - name: Record the checkout with its new vault
       ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
-      when: rotation_step in __rotation_steps
+      when: rotation_step in rotation_steps_to_run
 
     - name: Apply the values to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
-      loop: "{{ __rotation_store.given | dict2items }}"
+      loop: "{{ rotation_store_result.given | dict2items }}"
       no_log: true
 
     - name: Deploy them to the host
       ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
-      when: rotation_step in __rotation_steps
+      when: rotation_step in rotation_steps_to_run
 
 - name: "5 Switch: use the new secrets"
   hosts: zones:operations
@@ -108,7 +108,7 @@
 
     - name: Record that every host has reached the stage
       ansible.builtin.include_role: {name: rotation, tasks_from: reached}
-      when: __rotation_steps | length > 0 and 'drop' not in __rotation_steps
+      when: rotation_steps_to_run | length > 0 and 'drop' not in rotation_steps_to_run
 
 - name: "7 Release: drop the old secrets"
   hosts: zones:operations
@@ -127,11 +127,11 @@
   tasks:
     - name: Check that old values are rejected and new ones accepted
       ansible.builtin.include_role: {name: rotation, tasks_from: refused}
-      when: "'drop' in __rotation_steps"
+      when: "'drop' in rotation_steps_to_run"
 
     - name: Delete the old values
       ansible.builtin.include_role: {name: rotation, tasks_from: over}
-      when: "'drop' in __rotation_steps"
+      when: "'drop' in rotation_steps_to_run"
 
 - name: "8 Close: release the lock"
   hosts: zones:operations

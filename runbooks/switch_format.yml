@@ -52,7 +52,7 @@
     # Check only hosts that are still on format 1. On the others, an interrupted run may have left an instance stopped.
     - name: Check that the instances are ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
-      when: __data_format_host.format == 1 and not ansible_check_mode
+      when: data_format_host_state.format == 1 and not ansible_check_mode
 
 - name: "3 Confirm: review the plan"
   hosts: zones

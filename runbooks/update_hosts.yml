@@ -62,8 +62,8 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: update
-        evidence_plan: "{{ __upkeep_chosen.lines }}"
-      when: __upkeep_chosen.hosts | length > 0
+        evidence_plan: "{{ upkeep_update_plan.lines }}"
+      when: upkeep_update_plan.hosts | length > 0
 
 - name: "4 Prepare: mark the hosts"
   hosts: *all
@@ -73,7 +73,7 @@
   tasks:
     - name: Mark the hosts, so that an interrupted run can resume
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
-      when: inventory_hostname in __upkeep_chosen.hosts
+      when: inventory_hostname in upkeep_update_plan.hosts
 
 - name: "5 Switch: update one host at a time"
   hosts: *all
@@ -84,11 +84,11 @@
   vars: {redis_node_only: "{{ upkeep_nodes | default([]) }}"}
   tasks:
     - name: Update the host and return it to service
-      when: inventory_hostname in __upkeep_chosen.hosts and not ansible_check_mode
+      when: inventory_hostname in upkeep_update_plan.hosts and not ansible_check_mode
       block:
         - name: Renew the lock on all hosts
           ansible.builtin.include_role: {name: evidence, tasks_from: renew, apply: {delegate_to: "{{ lock_host }}"}}
-          loop: "{{ __upkeep_chosen.there }}"
+          loop: "{{ upkeep_update_plan.there }}"
           loop_control: {loop_var: lock_host}
 
         - name: Drain the host

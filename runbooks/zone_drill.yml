@@ -63,7 +63,7 @@
     - name: Select the zone's host
       ansible.builtin.group_by: {key: drilled_zone}
       changed_when: false
-      when: inventory_hostname == __drill_zone_plan.host
+      when: inventory_hostname == drill_zone_target.host
 
 - name: "3 Confirm: review the plan"
   hosts: zones
@@ -75,7 +75,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ drill_zone | string }}"
-        evidence_plan: "{{ __drill_zone_steps }}"
+        evidence_plan: "{{ drill_zone_steps }}"
 
 # This runbook has no phase 5 Switch (the point of no return), so any failure from here on is rolled back, which brings the zone back.
 - name: "4 Prepare: take the zone down"
@@ -90,9 +90,9 @@
         drill_hosts: ["{{ inventory_hostname }}"]
         drill_writes_per_second: 5  # per zone and mode
         drill_reads_per_second: 3
-        drill_seconds: "{{ __drill_isolation_seconds | int }}"
-        firewall_isolation_seconds: "{{ __drill_isolation_seconds | int }}"  # noqa: var-naming[no-role-prefix] - passed on to role firewall
-        monitoring_silence_seconds: "{{ __drill_isolation_seconds | int + 180 }}"  # noqa: var-naming[no-role-prefix] - passed on to role monitoring
+        drill_seconds: "{{ drill_isolation_seconds | int }}"
+        firewall_isolation_seconds: "{{ drill_isolation_seconds | int }}"  # noqa: var-naming[no-role-prefix] - passed on to role firewall
+        monitoring_silence_seconds: "{{ drill_isolation_seconds | int + 180 }}"  # noqa: var-naming[no-role-prefix] - passed on to role monitoring
       when: not ansible_check_mode
 
 - name: "6 Verify: measure without the zone"

@@ -149,7 +149,7 @@ class Holdfast(System):
         role = self.source / "roles/redis_node"
         passwords = {f"redis_node_{user}_password": PASSWORD for user in ("operator", "replica", "service")}
         (self.directory / "users.acl").write_text(render(role, "users.acl.j2", **passwords))
-        primary = {"item": {"name": "node"}, "__redis_node_roles": {"node": "primary"}}
+        primary = {"item": {"name": "node"}, "redis_node_roles": {"node": "primary"}}
         (self.directory / "replication.conf").write_text(render(role, "replication.conf.j2", **primary, **passwords))
         shipped = render(role, "redis.conf.j2").replace("/etc/redis", str(self.directory))
         for name, port in nodes.items():

@@ -263,7 +263,7 @@ monitoring_silenced: "{{ monitoring_hosts | map(attribute='region') | select | u
 monitoring_silence_reason: "{{ reason | default('planned work') }}"
 monitoring_fault: "{{ (lookup('ansible.builtin.file', drill_directory ~ '/record.json') | from_json).fault }}"
 monitoring_since: "{{ monitoring_fault.at }}"
-monitoring_outage_seconds: "{{ (__drill_report.stdout | from_json).rto_seconds | default(0, true) }}"
+monitoring_outage_seconds: "{{ (drill_report_result.stdout | from_json).rto_seconds | default(0, true) }}"
 monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partition', 'link'] else '' }}"
 # A recovered region's unreplicated writes are exported here before the resync overwrites them.
 region_export_file: "{{ drill_directory }}/only-there.jsonl"

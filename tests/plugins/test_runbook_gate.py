@@ -104,7 +104,7 @@ def test_a_rollback_starts_with_one_zone_of_each_region(stage):
 
 
 def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
-    identical = {"__region_differences": {"healable": 0, "unread": {}, "causes": []}}
+    identical = {"region_differences": {"healable": 0, "unread": {}, "causes": []}}
     done, refused, *wrong = stage.runs(
         "heal_data",
         [{"without": ("confirm",), **identical}, {"without": ("confirm",)}, {"key": "k"}, {"face": "cp"}, {"face": "pc", "key": "k"}],
@@ -118,7 +118,7 @@ def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
 
 
 def test_replacing_a_running_host_drains_it_and_stops_before_rebuilding(stage):
-    done = stage.run("replace_host", __upkeep_plan=ROLE_FACTS["__upkeep_plan"] | {"lives": True})
+    done = stage.run("replace_host", upkeep_replace_plan=ROLE_FACTS["upkeep_replace_plan"] | {"lives": True})
     called = {entry for _, entry, _ in done.called}
     assert done.code == 0 and done.records[0]["verdict"] == "passed", done.output
     assert "upkeep/drain" in called and not called & {"playbooks/hosts", "playbooks/zones", "upkeep/back"}, called

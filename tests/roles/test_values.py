@@ -27,15 +27,15 @@ NODE = {"name": "db_g1", "node": "db_g1", "address": "192.0.2.1", "port": 6379, 
 #: Registered results of earlier tasks: empty, unless FACTS has a value.
 EMPTY_RESULT = {"changed": False, "rc": 0, "stdout": "", "stdout_lines": [], "results": []}
 FACTS: dict[str, Any] = {
-    "__drill_report": {"stdout": '{"rto_seconds": 12.5}'},
+    "drill_report_result": {"stdout": '{"rto_seconds": 12.5}'},
     "__dns_failover_asked": {"answers": [{"epoch": 7}]},
-    "__drill_missing": ["a token file"],
+    "drill_missing_credentials": ["a token file"],
     "__drill_extracts": {"files": []},
     "__evidence_stale": "Pull first.",
     "__pki_trusted": {"stdout": "the certificate of another CA"},
     "__redis_node_live": {"results": [{"stdout_lines": []}]},
     "__redis_node_recorded": {"results": [{"stdout": ""}]},
-    "__region_seen": {"region": "west", "epoch": 3, "nodes": {"db_g1": {"reachable": False, "reason": "refused"}}, "peers": {}},
+    "region_status": {"region": "west", "epoch": 3, "nodes": {"db_g1": {"reachable": False, "reason": "refused"}}, "peers": {}},
     "__region_unreached": ["a1.east.example.net"],
     "__restore_epoch": 3,
     "ansible_play_hosts": [],

@@ -139,7 +139,7 @@ def test_other_runbooks_refuse_an_empty_credential_file_before_any_change(stage,
 @pytest.mark.long
 def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, credentials):
     os.remove(credentials["drill_authorization_file"])
-    done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"__rotation_kinds": ["redis"]}])
+    done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"rotation_selected_kinds": ["redis"]}])
     assert (done.code, refused.code) == (0, 2), done.output + refused.output
 
 
@@ -177,7 +177,7 @@ def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(t
     for step in steps:
         stage._role(*step.split("/"))
     isolated_at = "2026-03-01T10:00:00.123Z"
-    stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"__firewall_isolated_at": isolated_at}})
+    stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"firewall_isolated_at": isolated_at}})
     done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
     assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.output
     assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.output

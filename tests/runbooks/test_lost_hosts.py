@@ -18,7 +18,7 @@ class Zones:
         self.place = place
         role = place / "roles/redis_node"
         (role / "tasks").mkdir(parents=True)
-        facts = {"__redis_node_serving": "{{ serving }}", "__redis_node_recorded": "{{ {'results': recorded} }}"}
+        facts = {"redis_node_active_regions": "{{ serving }}", "redis_node_new_nodes": "{{ new_nodes }}"}
         (role / "tasks/observe.yml").write_text(json.dumps([{"name": "Stand in", "ansible.builtin.set_fact": facts}]))
         self.play = yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())[0]
         shown = "ACTIVE {{ inventory_hostname }} {{ region_active | default('as at first') }}"
@@ -26,11 +26,11 @@ class Zones:
         self.play["vars"] = {"region_active_at_first": "east"}
 
     def run(self, *arguments, west=True):
-        def host(rc, serving):
-            return {"recorded": [{"rc": rc, "item": {"name": "db_g1"}}], "serving": serving}
+        def host(new_nodes, serving):
+            return {"new_nodes": new_nodes, "serving": serving}
 
         serves = [{"epoch": 4, "region": "west"}] if west else []
-        return run(self.place, self.play, {"old": host(0, serves), "new": host(1, [])}, *arguments)
+        return run(self.place, self.play, {"old": host([], serves), "new": host(["db_g1"], [])}, *arguments)
 
 
 def test_a_new_node_learns_the_active_region_from_the_other_hosts(tmp_path):
@@ -81,8 +81,8 @@ class NameServers:
         role = place / "roles/dns_failover"
         shutil.copytree(ROOT / "roles/dns_failover", role, ignore=shutil.ignore_patterns("meta"))
         for name, task in {
-            "observe": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
-            "observe_there": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
+            "observe": {"ansible.builtin.set_fact": {"dns_failover_observed": "{{ observed }}"}},
+            "observe_there": {"ansible.builtin.set_fact": {"dns_failover_observed": "{{ observed }}"}},
             "check_point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))

@@ -45,36 +45,36 @@ RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
 #: Facts that the real roles would set.
 ROLE_FACTS: dict[str, Any] = {
-    "__region_plan": {"epoch": 4, "loss": [], "behind": []},
-    "__data_format_host": {"format": 1},
-    "__drill_beside": {"stdout_lines": ["{}"]},
-    "__drill_missing": [],
-    "__region_seen": {"epoch": 3, "nodes": {}},
-    "__region_switchover_supported": True,
-    "__region_closed_below": 0,
-    "__region_opening": {"epoch": 4, "lines": ["why", "what is left behind"]},
-    "__region_differences": {"healable": 1, "unread": {}, "causes": []},
-    "__restore_region_plan": {"run": "r", "to": "newest", "undo": "", "abandon": "", "fence": 4, "begun": False, "lines": ["back"]},
-    "__recovery_plan": {"region": "east", "activated": False, "restored": ["db_g1"], "emptied": [], "lines": ["restore db_g1"]},
-    "__restore_region_names": ["db_g1"],
-    "__restore_region_left": ["db_g1"],
-    "__restore_region_epoch": 3,
-    "__restore_region_fences": True,
-    "__rotation_kinds": ["tokens"],
-    "__rotation_plan": ["accept", "use"],
-    "__rotation_steps": ["accept", "use"],
-    "__rotation_store": {"given": {}},
-    "__backup_drill_results": [],
-    "__drill_times": {},
-    "__drill_zone_plan": {"host": "b1"},
-    "__drill_zone_steps": ["isolate b1"],
-    "__versions_from": VERSION,
-    "__versions_found": VERSION,
-    "__versions_to": VERSION | {"version": "9c1d0000-5b1e0c"},
-    "__versions_any": True,
-    "__versions_first": "a1",
-    "__versions_behind": ["app", "edge"],
-    "__membership_plan": {
+    "region_promotion_plan": {"epoch": 4, "loss": [], "behind": []},
+    "data_format_host_state": {"format": 1},
+    "drill_current_values": {"stdout_lines": ["{}"]},
+    "drill_missing_credentials": [],
+    "region_status": {"epoch": 3, "nodes": {}},
+    "region_switchover_supported": True,
+    "region_unused_epoch": 0,
+    "region_opening_plan": {"epoch": 4, "lines": ["why", "what is left behind"]},
+    "region_differences": {"healable": 1, "unread": {}, "causes": []},
+    "restore_region_planned": {"run": "r", "to": "newest", "undo": "", "abandon": "", "fence": 4, "begun": False, "lines": ["back"]},
+    "recovery_planned": {"region": "east", "activated": False, "restored": ["db_g1"], "emptied": [], "lines": ["restore db_g1"]},
+    "restore_region_included_nodes": ["db_g1"],
+    "restore_region_pending_nodes": ["db_g1"],
+    "restore_region_active_epoch": 3,
+    "restore_region_needs_fence": True,
+    "rotation_selected_kinds": ["tokens"],
+    "rotation_planned_steps": ["accept", "use"],
+    "rotation_steps_to_run": ["accept", "use"],
+    "rotation_store_result": {"given": {}},
+    "backup_drill_results": [],
+    "drill_client_timings": {},
+    "drill_zone_target": {"host": "b1"},
+    "drill_zone_steps": ["isolate b1"],
+    "versions_source": VERSION,
+    "versions_requested": VERSION,
+    "versions_target": VERSION | {"version": "9c1d0000-5b1e0c"},
+    "versions_rollout_needed": True,
+    "versions_canary_host": "a1",
+    "versions_outdated_images": ["app", "edge"],
+    "membership_change": {
         "serving": "east",
         "asked": "a1",
         "wanted": ["db_g1"],
@@ -85,16 +85,16 @@ ROLE_FACTS: dict[str, Any] = {
         "note": {"changing": ["db_g4"]},
         "lines": ["db_g4 leaves"],
     },
-    "__slow_plan": {"host": "a1", "nodes": ["db_g1"], "replicas": ["app_cp_1"]},
-    "__upkeep_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "before_ssh": "", "asked": "a1", "votes": True},
-    "__upkeep_chosen": {
+    "slow_plan": {"host": "a1", "nodes": ["db_g1"], "replicas": ["app_cp_1"]},
+    "upkeep_replace_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "before_ssh": "", "asked": "a1", "votes": True},
+    "upkeep_update_plan": {
         "hosts": ["a1", "o1"],
         "there": ["a1", "b1", "d1", "o1"],
         "lines": ["update two hosts"],
         "goes_on": False,
         "rest": "",
     },
-    "__upkeep_steps": ["make b1 of the empty host"],
+    "upkeep_replace_steps": ["make b1 of the empty host"],
 }
 #: The action behind every stub role: logs the call, and injects failures.
 CALL = """
@@ -272,8 +272,8 @@ class Stage:
         def host(name: str) -> dict[str, Any]:
             region = HOSTS[name]
             known = {"region": region, "region_other": "west" if region == "east" else "east", "ansible_connection": "local"}
-            known["__restore_region_side"] = "restored" if region == "east" else "standing_by"
-            known["__redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
+            known["restore_region_side"] = "restored" if region == "east" else "standing_by"
+            known["redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
             # All hosts run on this machine, so keep their files out of its system paths. Only a host variable can override the paths in the
             # runbooks' group_vars.
             known |= {"evidence_records_directory": f"{place}/records", "evidence_metrics_directory": f"{place}/metrics"}
@@ -295,7 +295,7 @@ class Stage:
             "rotation_handout_directory": "tokens",
             "restore_host_nodes": [{"name": "db_g1", "host": "a1"}],
             "region_nodes": [{"name": "db_g1", "host": "a1"}, {"name": "db_g2", "host": "b1"}, {"name": "db_g3", "host": "a1"}],
-            "__dns_failover_observed": {"answers": False, "server": "192.0.2.1", "region": ""},
+            "dns_failover_observed": {"answers": False, "server": "192.0.2.1", "region": ""},
             "dns_failover_provider": "rfc2136",
         }
         children = {

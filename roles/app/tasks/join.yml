@@ -1,5 +1,5 @@
 # Assigns identities to empty nodes in an existing region, so that they can be repaired (role restore, repair.yml). Does nothing if all
-# nodes are new: see bootstrap.yml. Sets __app_joined to the nodes that need repair, including any left by an interrupted run.
+# nodes are new: see bootstrap.yml. Sets app_joined_nodes to the nodes that need repair, including any left by an interrupted run.
 - name: Read the nodes' guard states
   ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
   loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # the membership change copies the data to joining nodes
@@ -8,10 +8,10 @@
 
 - name: Record the nodes that need repair
   ansible.builtin.set_fact:
-    __app_joined: "{{ __app_guards.results | selectattr('stdout', 'in', ['', 'recovering']) | map(attribute='item') | list }}"
+    app_joined_nodes: "{{ __app_guards.results | selectattr('stdout', 'in', ['', 'recovering']) | map(attribute='item') | list }}"
 
 - name: Join new nodes to the region
-  when: __app_joined | length > 0
+  when: app_joined_nodes | length > 0
   block:
     - name: Install the image
       ansible.builtin.include_tasks: install.yml
@@ -30,5 +30,5 @@
       when: __app_others.stdout is search('"(member|promoted)"') and __app_guards.results | selectattr('stdout', 'eq', '') | length > 0
 
     - name: Skip the repair if no other node votes
-      ansible.builtin.set_fact: {__app_joined: []}
+      ansible.builtin.set_fact: {app_joined_nodes: []}
       when: __app_others.stdout is not search('"(member|promoted)"')

@@ -40,8 +40,8 @@
       {%- set faults = [] -%}
       {%- for name in __app_services -%}
       {%- set seen = __app_containers.stdout_lines | select('match', name ~ ' ') | first | default('') -%}
-      {%- if seen is not match(name ~ ' ' ~ __app_version.wanted.version ~ ' Up .*[(]healthy[)]') -%}
-      {%- set _ = faults.append(name ~ ' is not a healthy container of version ' ~ __app_version.wanted.version ~ ': ' ~ (seen or 'not found')) -%}
+      {%- if seen is not match(name ~ ' ' ~ app_host_version.wanted.version ~ ' Up .*[(]healthy[)]') -%}
+      {%- set _ = faults.append(name ~ ' is not a healthy container of version ' ~ app_host_version.wanted.version ~ ': ' ~ (seen or 'not found')) -%}
       {%- endif -%}
       {%- endfor -%}
       {%- for line in __app_errors.stdout_lines -%}{%- set _ = faults.append('error logged by ' ~ line) -%}{%- endfor -%}

@@ -1,4 +1,4 @@
-# Runs a restore drill and sets __backup_drill_results. One failed restore fails the drill.
+# Runs a restore drill and sets backup_drill_results. One failed restore fails the drill.
 - name: Restore the backups, start them and compare every key
   ansible.builtin.command:
     argv: [/usr/local/lib/holdfast/holdfast-backup-keep, drill, "{{ backup_drill_host }}", "{{ backup_drill_node }}", "{{ backup_drill_to }}"]
@@ -9,5 +9,5 @@
 
 - name: Record the drill results
   ansible.builtin.set_fact:
-    __backup_drill_results: "{{ __backup_drill.stdout_lines | map('from_json') | list }}"
+    backup_drill_results: "{{ __backup_drill.stdout_lines | map('from_json') | list }}"
   when: not ansible_check_mode

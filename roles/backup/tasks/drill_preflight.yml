@@ -12,7 +12,7 @@
 
 - name: Assert that the requested backup exists
   ansible.builtin.assert:
-    that: __backup_drilled | length > 0
+    that: backup_drill_selection | length > 0
     fail_msg: >-
       There is no backup of node {{ backup_drill_node }} of host {{ backup_drill_host }} on {{ inventory_hostname }}. Available:
       {{ __backup_newest | map(attribute='host') | zip(__backup_newest | map(attribute='node')) | map('join', ' ') | join(', ') or 'none' }}.

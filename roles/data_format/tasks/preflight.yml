@@ -1,4 +1,4 @@
-# Checks that the deployment can switch to format 2. Sets __data_format_host. Changes nothing.
+# Checks that the deployment can switch to format 2. Sets data_format_host_state. Changes nothing.
 - name: Check that every zone is reachable
   ansible.builtin.assert:
     that: __data_format_missing | length == 0
@@ -14,12 +14,12 @@
   data_format_host:
     nodes: "{{ data_format_nodes }}"
     survey: true
-  register: __data_format_host
+  register: data_format_host_state
 
 - name: Check that all of them support format 2
   ansible.builtin.assert:
-    that: __data_format_host.obstacles | length == 0
+    that: data_format_host_state.obstacles | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} is not ready for data format 2: {{ __data_format_host.obstacles | join('; ') }}. Run `holdfast-deploy site -i INVENTORY`, then
-      this again.
+      {{ inventory_hostname }} is not ready for data format 2: {{ data_format_host_state.obstacles | join('; ') }}. Run `holdfast-deploy site -i INVENTORY`,
+      then this again.
     quiet: true

@@ -138,10 +138,10 @@ argument_specs:
     short_description: Answer with whichever region is healthy, until the next point
     options: *options
   verify:
-    short_description: Check that all name servers answer and agree, and set __dns_failover_agreed
+    short_description: Check that all name servers answer and agree, and set dns_failover_agreed
     options: *options
   observe:
-    short_description: Set __dns_failover_observed to this server's answer, even if it is down
+    short_description: Set dns_failover_observed to this server's answer, even if it is down
     options: *options
   reach:
     short_description: Continue the play on the name servers that accept SSH and answer queries

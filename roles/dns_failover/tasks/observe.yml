@@ -1,5 +1,5 @@
 # Queries from the control machine, so that a host that is down yields a result too.
-# Sets __dns_failover_observed: {server, answers (bool), region, epoch (-1: unknown), cp, ap, problem}.
+# Sets dns_failover_observed: {server, answers (bool), region, epoch (-1: unknown), cp, ap, problem}.
 - name: Query this name server from the control machine
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
@@ -10,4 +10,4 @@
 
 - name: Record its answer
   ansible.builtin.set_fact:
-    __dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"
+    dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"

@@ -7,4 +7,4 @@
 
 - name: Record its answer
   ansible.builtin.set_fact:
-    __dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"
+    dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"

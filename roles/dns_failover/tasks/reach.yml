@@ -26,7 +26,7 @@
       name server (systemctl stop gdnsd), then run the same command again.
     quiet: true
   vars:
-    __dns_failover_updated: "{{ __region_answers.answering | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
+    __dns_failover_updated: "{{ network_ssh_probe.answering | map('extract', hostvars, ['dns_failover_observed', 'server']) }}"
     __dns_failover_stuck: >-
       {{ (__dns_failover_observations + __dns_failover_dropped.answers | default([])) | selectattr('answers') | map(attribute='server')
          | reject('in', __dns_failover_updated) | list }}
@@ -41,15 +41,15 @@
 
 - name: Skip unreachable name servers
   ansible.builtin.meta: end_host
-  when: inventory_hostname not in __region_answers.answering
+  when: inventory_hostname not in network_ssh_probe.answering
 
 - name: Query the name server on its host, if the control machine got no answer
   ansible.builtin.import_tasks: observe_there.yml
-  when: not __dns_failover_observed.answers
+  when: not dns_failover_observed.answers
 
 # Safe, because dns-failover-gate keeps the server from starting with the old region.
 - name: Skip a name server that is not running, unless it is the last
-  when: not __dns_failover_observed.answers and __dns_failover_any_answers
+  when: not dns_failover_observed.answers and __dns_failover_any_answers
   block:
     - name: Warn that it is skipped
       ansible.builtin.debug:

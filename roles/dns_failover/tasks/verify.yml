@@ -1,4 +1,4 @@
-# Queries all name servers from this host. Sets __dns_failover_agreed to the {region, epoch} that they agree on.
+# Queries all name servers from this host. Sets dns_failover_agreed to the {region, epoch} that they agree on.
 - name: Check whether a drill has isolated this server
   ansible.builtin.stat:
     path: /etc/holdfast/firewall/isolation.nft
@@ -44,6 +44,6 @@
 
 - name: Record the region and epoch
   ansible.builtin.set_fact:
-    __dns_failover_agreed:
+    dns_failover_agreed:
       region: "{{ __dns_failover_asked.answers[0].region }}"
       epoch: "{{ __dns_failover_asked.answers[0].epoch }}"

@@ -64,6 +64,6 @@ __dns_failover_highest: >-
   {{ dns_failover_known | sort(attribute='epoch') | last | default({'region': '', 'epoch': -1}, true) }}
 __dns_failover_newest: "{{ dns_failover_known | selectattr('epoch', 'equalto', __dns_failover_highest.epoch) }}"
 # For reach.yml.
-__dns_failover_observations: "{{ ansible_play_hosts | map('extract', hostvars, '__dns_failover_observed') | list }}"
+__dns_failover_observations: "{{ ansible_play_hosts | map('extract', hostvars, 'dns_failover_observed') | list }}"
 __dns_failover_any_answers: "{{ __dns_failover_observations | map(attribute='answers') is any }}"
-__dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
+__dns_failover_unreached: "{{ ansible_play_hosts_all | difference(network_ssh_probe.answering) }}"

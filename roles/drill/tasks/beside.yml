@@ -16,10 +16,10 @@
   delegate_to: localhost
   become: false
   run_once: true
-  register: __drill_beside
+  register: drill_current_values
   changed_when: false
 
 - name: Show the old and current values
   ansible.builtin.debug:
-    msg: "{{ __drill_beside.stdout_lines | map('from_json') | list | evidence_printable }}"
+    msg: "{{ drill_current_values.stdout_lines | map('from_json') | list | evidence_printable }}"
   run_once: true

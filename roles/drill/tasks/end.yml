@@ -30,12 +30,12 @@
     - name: Evaluate the drill
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"
-      register: __drill_report
+      register: drill_report_result
       changed_when: false
-      failed_when: __drill_report.rc not in [0, 3, 4]
+      failed_when: drill_report_result.rc not in [0, 3, 4]
 
     - name: Check RTO and RPO against the targets
       ansible.builtin.assert:
-        that: __drill_report.rc == 0
-        fail_msg: "The drill failed: {{ (__drill_report.stdout | from_json).reasons | join('. ') }}."
+        that: drill_report_result.rc == 0
+        fail_msg: "The drill failed: {{ (drill_report_result.stdout | from_json).reasons | join('. ') }}."
         quiet: true

@@ -25,4 +25,4 @@
     # Use the time at which the rules took effect. Connecting and writing them can take many seconds, and an earlier time would understate the RPO by that much.
     - name: Record when the partition began
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': __firewall_isolated_at}) }}"}}
+        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': firewall_isolated_at}) }}"}}

@@ -1,4 +1,4 @@
-# Sets __drill_times to the `holdfast probe report` of the probe from times.yml. It is empty if no probe ran.
+# Sets drill_client_timings to the `holdfast probe report` of the probe from times.yml. It is empty if no probe ran.
 - name: Wait for the probe to finish
   ansible.builtin.shell:
     cmd: |
@@ -24,4 +24,4 @@
 
 - name: Parse the probe's results
   ansible.builtin.set_fact:
-    __drill_times: "{{ __drill_timed.stdout | default('{}', true) | from_json }}"
+    drill_client_timings: "{{ __drill_timed.stdout | default('{}', true) | from_json }}"

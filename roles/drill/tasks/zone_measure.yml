@@ -10,7 +10,7 @@
 
 - name: Connect to the lost zone's edge
   network_connect:
-    targets: ["{{ __drill_zone_plan.edge }}"]
+    targets: ["{{ drill_zone_target.edge }}"]
   register: __drill_lost_edge
   delegate_to: localhost
   become: false

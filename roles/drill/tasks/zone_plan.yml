@@ -1,4 +1,4 @@
-# For all zones' hosts. Sets __drill_zone_plan, __drill_zone_steps and __drill_isolation_seconds, or refuses. Changes nothing.
+# For all zones' hosts. Sets drill_zone_target, drill_zone_steps and drill_isolation_seconds, or refuses. Changes nothing.
 - name: Check that the zone can be powered off and on
   ansible.builtin.assert:
     that: drill_fault != 'power' or (drill_power_off_command != '' and drill_power_on_command != '')
@@ -40,28 +40,28 @@
 
 - name: Plan the drill
   ansible.builtin.set_fact:
-    __drill_zone_plan: >-
+    drill_zone_target: >-
       {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__drill_zone_report')))
          | drill_zone_plan(drill_zone | string, drill_regions, drill_edges, drill_fallback_urls) }}
     # The isolation must also outlast reading back the probe's writes, which takes longer after a longer outage.
-    __drill_isolation_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"
+    drill_isolation_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"
   run_once: true
 
 - name: Check that the region can do without the zone
   ansible.builtin.assert:
-    that: __drill_zone_plan.refusal == ''
-    fail_msg: "{{ __drill_zone_plan.refusal }}."
+    that: drill_zone_target.refusal == ''
+    fail_msg: "{{ drill_zone_target.refusal }}."
     quiet: true
   run_once: true
 
 - name: Describe the plan
   ansible.builtin.set_fact:
-    __drill_zone_steps:
+    drill_zone_steps:
       - >-
-        {{ 'Power off' if drill_fault == 'power' else 'Isolate' }} {{ __drill_zone_plan.host }} (zone {{ drill_zone }} of {{ __drill_zone_plan.region }}),
+        {{ 'Power off' if drill_fault == 'power' else 'Isolate' }} {{ drill_zone_target.host }} (zone {{ drill_zone }} of {{ drill_zone_target.region }}),
         measure for {{ drill_outage_seconds | int }} s, read back every write, and bring it back
-      - "Meanwhile only {{ __drill_zone_plan.left | join(', ') }} serve, and alerts are silenced"
+      - "Meanwhile only {{ drill_zone_target.left | join(', ') }} serve, and alerts are silenced"
       - >-
         If this run is interrupted,
-        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself after ' ~ __drill_isolation_seconds ~ ' s' }}
+        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself after ' ~ drill_isolation_seconds ~ ' s' }}
   run_once: true

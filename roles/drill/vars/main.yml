@@ -25,10 +25,10 @@ __drill_route_problem: >-
   Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.
 
 # The settings that differ in a zone drill, which is recognized by the fact from zone_plan.yml.
-__drill_is_zone_drill: "{{ __drill_zone_plan is defined }}"
+__drill_is_zone_drill: "{{ drill_zone_target is defined }}"
 __drill_measuring_run: >-
-  {{ __drill_python + ['probe', 'run'] + __drill_zone_plan.probe_options + __drill_client_arguments if __drill_is_zone_drill else __drill_run }}
-__drill_writers: "{{ __drill_zone_plan.writers if __drill_is_zone_drill else ['cp-cp', 'ap-ap'] }}"
+  {{ __drill_python + ['probe', 'run'] + drill_zone_target.probe_options + __drill_client_arguments if __drill_is_zone_drill else __drill_run }}
+__drill_writers: "{{ drill_zone_target.writers if __drill_is_zone_drill else ['cp-cp', 'ap-ap'] }}"
 __drill_fault_record: "{{ {'kind': drill_fault} | combine({'zone': drill_zone | string} if __drill_is_zone_drill else {}) }}"
 # AP reports stale answers for as long as a zone is down, so waiting for fresh ones would be in vain.
 __drill_verify_wait_seconds: "{{ 5 if __drill_is_zone_drill else 120 }}"

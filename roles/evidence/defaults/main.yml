@@ -3,7 +3,7 @@ evidence_reason: "{{ reason | default('') }}"
 evidence_drill: "{{ drill | default(false) }}"
 evidence_take_over_lock: "{{ take_over_lock | default('') }}"
 evidence_confirmed: "{{ confirm | default('') }}"
-evidence_run_directory: "{{ evidence_directory }}/{{ __evidence_run.name | default('none') }}"
+evidence_run_directory: "{{ evidence_directory }}/{{ evidence_current_run.name | default('none') }}"
 evidence_lock_file: /etc/holdfast/runbook.lock
 evidence_lock_stale_seconds: 1800
 evidence_metrics_hosts: []

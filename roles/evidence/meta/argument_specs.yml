@@ -28,7 +28,7 @@ argument_specs:
         description: The answer to the confirmation prompt, for runs without a terminal (-e confirm=...).
       evidence_run_directory:
         type: path
-        default: "{{ evidence_directory }}/{{ __evidence_run.name | default('none') }}"
+        default: "{{ evidence_directory }}/{{ evidence_current_run.name | default('none') }}"
         description: This run's directory, for files that a runbook saves beside record.json. Read-only.
       evidence_allows_failover:
         type: bool

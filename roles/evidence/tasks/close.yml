@@ -17,7 +17,7 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: free
-    run: "{{ __evidence_run.name }}"
+    run: "{{ evidence_current_run.name }}"
   when: __evidence_lock is defined and not ansible_check_mode
 
 - name: Close the record

@@ -3,14 +3,14 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: read
-    run: "{{ __evidence_run.name | default('') }}"
+    run: "{{ evidence_current_run.name | default('') }}"
   register: __evidence_found
   check_mode: false
 
 - name: Check that no runbook is running
   ansible.builtin.assert:
     that: >-
-      __evidence_found.lock.run | default('') == '' or __evidence_found.lock.run == __evidence_run.name | default('none')
+      __evidence_found.lock.run | default('') == '' or __evidence_found.lock.run == evidence_current_run.name | default('none')
       or __evidence_found.lock.age_seconds | default(0) | float > evidence_lock_stale_seconds | int
     fail_msg: >-
       {{ __evidence_found.lock.holder | default('') }} has been running {{ __evidence_found.lock.runbook | default('') }} on {{ inventory_hostname }} since

@@ -3,7 +3,7 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: read
-    run: "{{ __evidence_run.name }}"
+    run: "{{ evidence_current_run.name }}"
   register: __evidence_found
   check_mode: false
 
@@ -11,10 +11,10 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: taken
-    run: "{{ __evidence_run.name }}"
-    runbook: "{{ __evidence_run.runbook }}"
-    holder: "{{ __evidence_run.operator }}"
-    pid: "{{ __evidence_run.pid }}"
+    run: "{{ evidence_current_run.name }}"
+    runbook: "{{ evidence_current_run.runbook }}"
+    holder: "{{ evidence_current_run.operator }}"
+    pid: "{{ evidence_current_run.pid }}"
     stale_seconds: "{{ evidence_lock_stale_seconds | int }}"
     allows_failover: "{{ evidence_allows_failover | bool }}"
     take_over: "{{ evidence_take_over_lock }}"
@@ -22,7 +22,7 @@
   vars:
     # True if the lock belongs to this operator's earlier run of the same runbook, and that run's process on this control machine is gone.
     __evidence_is_my_dead_run: >-
-      {{ __evidence_found.lock.holder | default('') == __evidence_run.operator and __evidence_found.lock.runbook == __evidence_run.runbook
+      {{ __evidence_found.lock.holder | default('') == evidence_current_run.operator and __evidence_found.lock.runbook == evidence_current_run.runbook
          and ('/proc/' ~ __evidence_found.lock.pid) is not exists }}
   register: __evidence_lock
   throttle: 1
@@ -31,7 +31,7 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: free
-    run: "{{ __evidence_run.name }}"
+    run: "{{ evidence_current_run.name }}"
   when: __evidence_lock.taken and __evidence_all | rejectattr('taken') | length > 0 and not ansible_check_mode
   vars:
     __evidence_all: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') }}"

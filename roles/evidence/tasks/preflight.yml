@@ -1,6 +1,6 @@
 - name: Check that the callback plugin is enabled
   ansible.builtin.assert:
-    that: __evidence_run.gate | default(false)
+    that: evidence_current_run.gate | default(false)
     fail_msg: >-
       The callback plugin holdfast_evidence is not enabled, so nothing would be recorded, and a failed phase would not stop the run. Use
       holdfast-deploy run, or add holdfast_evidence to ANSIBLE_CALLBACKS_ENABLED. Run the runbook itself, not a playbook that imports it.

@@ -9,5 +9,5 @@
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: renewed
-    run: "{{ __evidence_run.name }}"
+    run: "{{ evidence_current_run.name }}"
   when: __evidence_lock is defined and not ansible_check_mode

@@ -14,7 +14,7 @@
 
 - name: Note the time of the isolation for drills
   ansible.builtin.set_fact:
-    __firewall_isolated_at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"
+    firewall_isolated_at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"
 
 - name: Isolate the host
   ansible.builtin.command: nft --file {{ __firewall_isolation_file }}

@@ -28,7 +28,7 @@
 
 - name: Verify that a new connection from the control machine gets through
   ansible.builtin.assert:
-    that: inventory_hostname in __region_answers.answering
+    that: inventory_hostname in network_ssh_probe.answering
     fail_msg: >-
       The new rules block SSH to {{ inventory_hostname }} and will be rolled back within {{ firewall_revert_seconds }} seconds.
       Add the network of the control machine, or of its jump host, to firewall_admin_networks, wait for the rollback, and rerun this command.

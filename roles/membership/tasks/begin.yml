@@ -1,7 +1,7 @@
 # The marker tells a resumed run which nodes are leaving, and blocks playbooks until the change is complete.
 - name: Write the change marker
   ansible.builtin.copy:
-    content: "{{ __membership_plan.note | combine(__membership_since | default({})) | to_nice_json }}\n"
+    content: "{{ membership_change.note | combine(__membership_since | default({})) | to_nice_json }}\n"
     dest: "{{ __membership_marker_file }}"
     owner: root
     group: root

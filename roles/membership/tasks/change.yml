@@ -4,7 +4,7 @@
   ansible.builtin.shell:
     cmd: >-
       rm -f {{ __membership_log }}; nohup setsid sh -c 'flock /run/holdfast-members.lock holdfast members "$@"; echo "MEMBERS_ENDED $?"' sh
-      {{ (__membership_plan.wanted + __membership_plan.without | map('regex_replace', '^', '--without=')) | map('quote') | join(' ') }}
+      {{ (membership_change.wanted + membership_change.without | map('regex_replace', '^', '--without=')) | map('quote') | join(' ') }}
       > {{ __membership_log }} 2>&1 < /dev/null &
   changed_when: true
 

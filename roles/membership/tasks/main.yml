@@ -1,6 +1,6 @@
 # Plans the membership change that the inventory calls for, or fails with a fix. Changes nothing.
-# Sets __membership_plan, and adds the hosts that were removed from the inventory to the group `leaving`.
-# Needs __upkeep_look (role upkeep, look.yml) and, on zone hosts, __redis_node_serving (role redis_node, observe.yml).
+# Sets membership_change, and adds the hosts that were removed from the inventory to the group `leaving`.
+# Needs upkeep_host_state (role upkeep, look.yml) and, on zone hosts, redis_node_active_regions (role redis_node, observe.yml).
 - name: Read the marker of an unfinished change
   ansible.builtin.command: cat {{ __membership_marker_file | quote }}
   register: __membership_marker
@@ -11,21 +11,21 @@
 - name: Record this host's view
   ansible.builtin.set_fact:
     __membership_report:
-      region: "{{ __upkeep_look.region }}"
-      nodes: "{{ __upkeep_look.nodes }}"
-      access: "{{ __upkeep_look.access | combine(app_node_access | default({})) if __upkeep_look.region else {} }}"
-      serving: "{{ __redis_node_serving | default([]) }}"
+      region: "{{ upkeep_host_state.region }}"
+      nodes: "{{ upkeep_host_state.nodes }}"
+      access: "{{ upkeep_host_state.access | combine(app_node_access | default({})) if upkeep_host_state.region else {} }}"
+      serving: "{{ redis_node_active_regions | default([]) }}"
       note: "{{ (__membership_marker.stdout or '{}') | from_json }}"
 
 - name: Determine which nodes join and leave
   ansible.builtin.set_fact:
-    __membership_plan: "{{ __membership_reports | membership_plan(membership_regions, membership_gone) }}"
+    membership_change: "{{ __membership_reports | membership_plan(membership_regions, membership_gone) }}"
   run_once: true
 
 - name: Check that the change is possible
   ansible.builtin.assert:
-    that: __membership_plan.refusal == ''
-    fail_msg: "{{ __membership_plan.refusal }}. Nothing was changed."
+    that: membership_change.refusal == ''
+    fail_msg: "{{ membership_change.refusal }}. Nothing was changed."
     quiet: true
   run_once: true
 
@@ -34,7 +34,7 @@
   ansible.builtin.add_host:
     name: "{{ item.key }}"
     groups: leaving
-    ansible_host: "{{ __membership_plan.ssh_hosts[item.key] | default(item.key) }}"
+    ansible_host: "{{ membership_change.ssh_hosts[item.key] | default(item.key) }}"
     ansible_user: "{{ item.value | extract(hostvars, 'ansible_user') | default(omit) }}"
     ansible_port: "{{ item.value | extract(hostvars, 'ansible_port') | default(omit) }}"
     ansible_ssh_private_key_file: "{{ item.value | extract(hostvars, 'ansible_ssh_private_key_file') | default(omit) }}"
@@ -42,8 +42,8 @@
     ansible_ssh_common_args: "{{ item.value | extract(hostvars, 'ansible_ssh_common_args') | default(omit) }}"
     ansible_ssh_extra_args: "{{ item.value | extract(hostvars, 'ansible_ssh_extra_args') | default(omit) }}"
     ansible_become_password: "{{ item.value | extract(hostvars, 'ansible_become_password') | default(omit) }}"
-    __membership_plan: "{{ __membership_plan }}"
+    membership_change: "{{ membership_change }}"
     __membership_dns_seconds: "{{ item.value | extract(hostvars, 'upkeep_names_seconds') }}"
-  loop: "{{ __membership_plan.leaving_hosts | dict2items }}"
+  loop: "{{ membership_change.leaving_hosts | dict2items }}"
   changed_when: false
   no_log: true

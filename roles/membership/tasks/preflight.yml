@@ -21,13 +21,13 @@
 
 - name: Check that the nodes vote
   ansible.builtin.assert:
-    that: __membership_votes.rc == 0 and (__membership_plan.begun or __membership_idle | length == 0)
+    that: __membership_votes.rc == 0 and (membership_change.begun or __membership_idle | length == 0)
     fail_msg: >-
-      Not all nodes of {{ __membership_plan.serving }} vote:
+      Not all nodes of {{ membership_change.serving }} vote:
       {{ __membership_idle | join(', ') or __membership_result.why | default(__membership_votes.stderr) }}.
       An unreachable node may hold AP writes that no other has. Run `sudo holdfast health` on {{ inventory_hostname }} for the next step. If a departing host is
       permanently lost, add -e gone=<its address>. Nothing was changed.
     quiet: true
   vars:
     __membership_result: "{{ __membership_votes.stdout_lines | select('match', '{') | map('from_json') | combine }}"
-    __membership_idle: "{{ (__membership_result.heal | default([]) + __membership_result.absent | default([])) | difference(__membership_plan.without) }}"
+    __membership_idle: "{{ (__membership_result.heal | default([]) + __membership_result.absent | default([])) | difference(membership_change.without) }}"

@@ -12,4 +12,4 @@
       {{ inventory_hostname }} runs {{ __membership_staying | join(', ') }}, which is not leaving. Add that host back to the inventory. Nothing was changed.
     quiet: true
   vars:
-    __membership_staying: "{{ __membership_here.files | map(attribute='path') | map('basename') | intersect(__membership_plan.wanted) }}"
+    __membership_staying: "{{ __membership_here.files | map(attribute='path') | map('basename') | intersect(membership_change.wanted) }}"

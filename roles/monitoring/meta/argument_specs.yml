@@ -176,7 +176,7 @@ argument_specs:
     options:
       monitoring_password: *password
   verify:
-    short_description: Registers this monitor's checklist items as `__monitoring_looks`
+    short_description: Registers this monitor's checklist items as `monitoring_checklist`
     options:
       monitoring_password: *password
   silence:

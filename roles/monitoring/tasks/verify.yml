@@ -11,4 +11,4 @@
     pages: [/consoles/start.html]
     tells: "{{ monitoring_receivers | length > 0 }}"
     heartbeat: "{{ monitoring_heartbeat_url | length > 0 }}"
-  register: __monitoring_looks
+  register: monitoring_checklist

@@ -1,4 +1,4 @@
-# Sets __recovery_host, this host's state, for plan.yml. Changes nothing.
+# Sets recovery_host_state, this host's state, for plan.yml. Changes nothing.
 - name: Read the recovery record
   ansible.builtin.import_tasks: read.yml
 
@@ -7,4 +7,4 @@
 
 - name: Record whether the host is empty
   ansible.builtin.set_fact:
-    __recovery_host: {name: "{{ inventory_hostname }}", unused: "{{ __redis_node_unused }}", record: "{{ __recovery_record }}"}
+    recovery_host_state: {name: "{{ inventory_hostname }}", unused: "{{ redis_node_unused }}", record: "{{ __recovery_record }}"}

@@ -1,4 +1,4 @@
-# On the operations host. Sets __recovery_plan, or refuses. Changes nothing.
+# On the operations host. Sets recovery_planned, or refuses. Changes nothing.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
@@ -14,11 +14,11 @@
 
 - name: Choose the region, the nodes and the epoch
   ansible.builtin.set_fact:
-    __recovery_plan: >-
+    recovery_planned: >-
       {{ __recovery_progress.plan or __recovery_found.backups | recovery_plan(recovery_regions, recovery_to, recovery_without, __recovery_progress.region) }}
 
 - name: Assert that the backups can be restored
   ansible.builtin.assert:
-    that: __recovery_plan.refusal == ''
-    fail_msg: "{{ __recovery_plan.refusal }}"
+    that: recovery_planned.refusal == ''
+    fail_msg: "{{ recovery_planned.refusal }}"
     quiet: true

@@ -11,7 +11,7 @@
 
 - name: Set the replication role to replica
   ansible.builtin.set_fact:
-    __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | product(['replica'])) }}"
+    redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | product(['replica'])) }}"
 
 - name: Persist the role before changing it
   ansible.builtin.import_tasks: record.yml

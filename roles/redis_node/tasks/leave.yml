@@ -7,7 +7,7 @@
     loop_var: node
     label: "{{ node.name }}"
   # Replicas are not part of a quorum.
-  when: (__redis_node_roles | default({}))[node.name] | default('primary') == 'primary'
+  when: (redis_node_roles | default({}))[node.name] | default('primary') == 'primary'
 
 - name: Stop the nodes
   ansible.builtin.command:

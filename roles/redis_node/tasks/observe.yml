@@ -1,8 +1,4 @@
-# Reads the state of the host's nodes, and sets:
-#   __redis_node_roles    {node: primary|replica}: live, else recorded, else the inventory's default
-#   __redis_node_serving  [{epoch, region}]: the active region according to each node's guard
-#   __redis_node_voting   the nodes that vote
-#   __redis_node_unused   whether none of the nodes has been in use yet
+# Reads the state of the host's nodes, and sets the outputs in meta/outputs.yml.
 - name: Read the live replication roles
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw role
   loop: "{{ redis_node_nodes }}"
@@ -26,7 +22,7 @@
 
 - name: Determine each node's replication role
   ansible.builtin.set_fact:
-    __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | zip(__redis_node_detected_roles)) }}"
+    redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | zip(__redis_node_detected_roles)) }}"
 
 - name: Read the nodes' guards
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw hmget holdfast:guard region_epoch region state
@@ -41,6 +37,7 @@
 
 - name: Record the active region and the voting nodes
   ansible.builtin.set_fact:
-    __redis_node_serving: "{{ __redis_node_known }}"
-    __redis_node_voting: "{{ __redis_node_voters }}"
-    __redis_node_unused: "{{ __redis_node_idle }}"
+    redis_node_active_regions: "{{ __redis_node_known }}"
+    redis_node_voting: "{{ __redis_node_voters }}"
+    redis_node_unused: "{{ __redis_node_idle }}"
+    redis_node_new_nodes: "{{ __redis_node_recorded.results | rejectattr('rc', 'eq', 0) | map(attribute='item.name') | list }}"

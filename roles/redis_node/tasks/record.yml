@@ -1,13 +1,13 @@
 - name: Write the role files
   ansible.builtin.copy:
-    content: "{{ __redis_node_roles[item.name] }}\n"
+    content: "{{ redis_node_roles[item.name] }}\n"
     dest: "/etc/holdfast/redis/{{ item.name }}/role"
     owner: root
     group: root
     mode: "0644"
   loop: "{{ redis_node_nodes }}"
   loop_control:
-    label: "{{ item.name }}: {{ __redis_node_roles[item.name] }}"
+    label: "{{ item.name }}: {{ redis_node_roles[item.name] }}"
 
 - name: Write the replication configuration
   ansible.builtin.template:

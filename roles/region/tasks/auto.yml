@@ -1,4 +1,4 @@
-# Sets __region_auto from `holdfast region auto`. The state is unknown if that fails, as in an older release.
+# Sets region_auto_failover from `holdfast region auto`. The state is unknown if that fails, as in an older release.
 - name: Read the state of automatic failover
   holdfast_command: {argv: [region, auto]}
   register: __region_auto_status
@@ -9,6 +9,6 @@
 
 - name: Parse the state of automatic failover
   ansible.builtin.set_fact:
-    __region_auto: >-
+    region_auto_failover: >-
       {{ __region_auto_status.stdout | from_json if __region_auto_status.rc == 0
          else {'state': 'unknown', 'reason': __region_auto_status.stderr, 'claimable': false} }}

@@ -5,4 +5,4 @@
 - name: Switch automatic failover off until an operator arms it
   holdfast_command: {argv: [region, auto, "off"]}
   run_once: true
-  when: __region_auto.state in ['failed_over', 'refused', 'off']
+  when: region_auto_failover.state in ['failed_over', 'refused', 'off']

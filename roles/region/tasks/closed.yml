@@ -1,4 +1,4 @@
-# Checks on this region's own hosts that it is not serving, since the other region may be unable to see them. Sets __region_closed_below to an epoch above all
+# Checks on this region's own hosts that it is not serving, since the other region may be unable to see them. Sets region_unused_epoch to an epoch above all
 # that they have seen.
 - name: Read whether this region is serving
   holdfast_command:
@@ -25,4 +25,4 @@
 
 - name: Choose an epoch that is unused here
   ansible.builtin.set_fact:
-    __region_closed_below: "{{ __region_open_states | map(attribute='epoch') | max | default(0, true) if __region_open_states else 0 }}"
+    region_unused_epoch: "{{ __region_open_states | map(attribute='epoch') | max | default(0, true) if __region_open_states else 0 }}"

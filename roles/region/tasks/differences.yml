@@ -1,4 +1,4 @@
-# Sets __region_differences from `holdfast compare`. Changes nothing.
+# Sets region_differences from `holdfast compare`. Changes nothing.
 - name: Compare the nodes
   holdfast_command:
     argv: "{{ __region_compare }}"
@@ -11,9 +11,9 @@
 
 - name: Parse the differences
   ansible.builtin.set_fact:
-    __region_differences: "{{ __region_compared_nodes.stdout | from_json }}"
+    region_differences: "{{ __region_compared_nodes.stdout | from_json }}"
 
 - name: Show the differences
   ansible.builtin.debug:
-    msg: "{{ __region_differences.text.splitlines() }}"
+    msg: "{{ region_differences.text.splitlines() }}"
   run_once: true

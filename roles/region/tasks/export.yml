@@ -10,7 +10,7 @@
   run_once: true
   # Only this region's own primaries can have unreplicated writes. Exclude replicas, and primaries that hold the other region's data.
   when: >-
-    __region_seen.nodes.values() | selectattr('role', 'defined') | selectattr('role', 'eq', 'primary')
+    region_status.nodes.values() | selectattr('role', 'defined') | selectattr('role', 'eq', 'primary')
     | rejectattr('region', 'eq', region_other) | length > 0
 
 - name: Save them in the evidence directory

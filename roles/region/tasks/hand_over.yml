@@ -14,8 +14,8 @@
   run_once: true
   vars:
     __region_replicas: >-
-      {{ __region_seen.peers | dict2items | selectattr('value.link', 'defined') | selectattr('value.link', 'eq', 'up') | map(attribute='key') }}
-    __region_unseen: "{{ __region_seen.peers.keys() | difference(__region_replicas) | sort }}"
+      {{ region_status.peers | dict2items | selectattr('value.link', 'defined') | selectattr('value.link', 'eq', 'up') | map(attribute='key') }}
+    __region_unseen: "{{ region_status.peers.keys() | difference(__region_replicas) | sort }}"
 
 - name: Fence the region until its replicas have caught up
   run_once: true

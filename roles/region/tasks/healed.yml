@@ -4,8 +4,8 @@
 
 - name: Check that all nodes were compared and no repairable difference remains
   ansible.builtin.assert:
-    that: __region_differences.healable == 0 and __region_differences.unread | length == 0
+    that: region_differences.healable == 0 and region_differences.unread | length == 0
     fail_msg: >-
-      {{ 'Not all nodes could be compared. ' if __region_differences.unread else '' }}{{ __region_differences.text | replace('\n', ' ') | trim }} Follow the
+      {{ 'Not all nodes could be compared. ' if region_differences.unread else '' }}{{ region_differences.text | replace('\n', ' ') | trim }} Follow the
       next step for each, then run again.
     quiet: true

@@ -1,4 +1,4 @@
-# Sets __region_seen from `holdfast region status`.
+# Sets region_status from `holdfast region status`.
 - name: Read the status of both regions
   holdfast_command: {argv: [region, status]}
   register: __region_status
@@ -7,4 +7,4 @@
 
 - name: Parse the status
   ansible.builtin.set_fact:
-    __region_seen: "{{ __region_status.stdout | from_json }}"
+    region_status: "{{ __region_status.stdout | from_json }}"

@@ -1,4 +1,4 @@
-# For when no region is serving. Sets __region_opening: whether this one may be activated, the epoch, and the writes that only the other has.
+# For when no region is serving. Sets region_opening_plan: whether this one may be activated, the epoch, and the writes that only the other has.
 - name: Read the activation plan
   holdfast_command:
     argv: "{{ __region_open }}"
@@ -20,26 +20,26 @@
 
 - name: Parse the plan
   ansible.builtin.set_fact:
-    __region_opening: "{{ __region_open_run.stdout | from_json }}"
+    region_opening_plan: "{{ __region_open_run.stdout | from_json }}"
 
 - name: Show the state of both regions
   ansible.builtin.debug:
-    msg: "{{ __region_opening.lines }}"
+    msg: "{{ region_opening_plan.lines }}"
   run_once: true
 
 - name: Check that the region may be activated
   ansible.builtin.assert:
-    that: __region_opening.refusal == ''
-    fail_msg: "{{ __region_opening.refusal }}. Nothing was changed."
+    that: region_opening_plan.refusal == ''
+    fail_msg: "{{ region_opening_plan.refusal }}. Nothing was changed."
     quiet: true
   run_once: true
 
 - name: Check that the other region's state is known
   ansible.builtin.assert:
-    that: __region_opening.unseen | length == 0 or region_accept_unreached | bool
+    that: region_opening_plan.unseen | length == 0 or region_accept_unreached | bool
     fail_msg: >-
-      {{ __region_opening.unseen | join(', ') }} in {{ region_other }} cannot be reached from {{ region }}, so {{ region_other }} may be serving or have newer
-      data. Nothing was changed. Start those nodes or fix the network. Otherwise make sure that {{ region_other }} serves no clients, then run again with -e
-      accept_unfenced={{ region_other }} and note in the reason who checked.
+      {{ region_opening_plan.unseen | join(', ') }} in {{ region_other }} cannot be reached from {{ region }}, so {{ region_other }} may be serving or have
+      newer data. Nothing was changed. Start those nodes or fix the network. Otherwise make sure that {{ region_other }} serves no clients, then run again with
+      -e accept_unfenced={{ region_other }} and note in the reason who checked.
     quiet: true
   run_once: true

@@ -8,4 +8,4 @@
     fail_msg: "{{ __region_wrong | join('. ') }}"
     quiet: true
   vars:
-    __region_wrong: "{{ __region_seen | region_serves(region_other) }}"
+    __region_wrong: "{{ region_status | region_serves(region_other) }}"

@@ -7,4 +7,4 @@
 - name: Skip the hosts that are down
   region_unreachable:
     msg: "No answer to SSH within {{ region_probe_timeout_seconds | int }} s. If the host is only slow, add -e region_probe_timeout_seconds=30."
-  when: inventory_hostname in __region_down
+  when: inventory_hostname in region_down_hosts

@@ -17,4 +17,4 @@
 
     - name: Fail with the agents' reason
       ansible.builtin.fail:
-        msg: "{{ region }} did not take over ({{ __region_auto.state }}): {{ __region_auto.reason }}. Run dr_failover without drill and by."
+        msg: "{{ region }} did not take over ({{ region_auto_failover.state }}): {{ region_auto_failover.reason }}. Run dr_failover without drill and by."

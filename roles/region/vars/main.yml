@@ -18,7 +18,7 @@ __region_wanted: "{{ ansible_play_hosts | union(region_probe_hosts) }}"
 __region_probed: >-
   {{ __region_wanted | zip(__region_wanted | map('extract', hostvars) | map(attribute='ansible_connection', default='ssh'))
      | selectattr(1, 'search', 'ssh$') | map('first') | list }}
-__region_down: "{{ __region_probed | difference(__region_answers.answering) }}"
+region_down_hosts: "{{ __region_probed | difference(network_ssh_probe.answering) }}"
 __region_local_nodes: "{{ region_nodes | selectattr('host', 'eq', inventory_hostname) | map(attribute='name') | list }}"
 __region_ssh_routes: >-
   {%- set ways = [] -%}
@@ -33,7 +33,7 @@ __region_ssh_routes: >-
 __region_ssh_options: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true) }}
 # The hosts that reach.yml could not reach.
-__region_unreached: "{{ ansible_play_hosts_all | difference((__region_answers | default({'answering': ansible_play_hosts_all})).answering) }}"
+__region_unreached: "{{ ansible_play_hosts_all | difference((network_ssh_probe | default({'answering': ansible_play_hosts_all})).answering) }}"
 # Hosts that have a node to promote, but have dropped out of the run.
 __region_absent: "{{ region_nodes | rejectattr('name', 'in', region_without) | map(attribute='host') | unique | difference(ansible_play_hosts) }}"
 # For recorded.yml: the forbidden inventory edits, across all hosts of the play.

@@ -1,4 +1,4 @@
-# Selects the backups to restore and checks the disk space. Changes no node. Sets __restore_found, with one entry per node: node, source
+# Selects the backups to restore and checks the disk space. Changes no node. Sets restore_sources, with one entry per node: node, source
 # (host, repository or nothing), store, snapshot, moment, bytes, region_epoch (0: unknown), needed_bytes, free_bytes and fresh_backup.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
@@ -18,7 +18,7 @@
 
 - name: Record the backups
   ansible.builtin.set_fact:
-    __restore_found: "{{ __restore_search.found }}"
+    restore_sources: "{{ __restore_search.found }}"
 
 - name: Show which nodes need a fresh backup
   ansible.builtin.debug:
@@ -26,18 +26,18 @@
       {{ restore_to }} is after the newest backup of {{ __restore_refreshed | join(', ') }}, so
       {{ 'a real run takes a fresh backup first' if ansible_check_mode else 'a fresh backup was taken' }}.
   vars:
-    __restore_refreshed: "{{ __restore_found | selectattr('fresh_backup') | map(attribute='node') | list }}"
+    __restore_refreshed: "{{ restore_sources | selectattr('fresh_backup') | map(attribute='node') | list }}"
   when: __restore_refreshed | length > 0
 
 - name: Check disk space
   ansible.builtin.assert:
-    that: __restore_needed | int <= __restore_found[0].free_bytes
+    that: __restore_needed | int <= restore_sources[0].free_bytes
     fail_msg: >-
-      {{ inventory_hostname }} has {{ __restore_found[0].free_bytes }} bytes free in {{ restore_data_directory }}, but the restore needs {{ __restore_needed }}
+      {{ inventory_hostname }} has {{ restore_sources[0].free_bytes }} bytes free in {{ restore_data_directory }}, but the restore needs {{ __restore_needed }}
       in addition to the current data. Nothing was changed. Free some space; `holdfast-deploy leftovers -i INVENTORY` lists unused data.
     quiet: true
   vars:
-    __restore_needed: "{{ __restore_found | map(attribute='needed_bytes') | sum }}"
+    __restore_needed: "{{ restore_sources | map(attribute='needed_bytes') | sum }}"
 
 - name: Record the start times of the running containers
   ansible.builtin.shell:

@@ -13,7 +13,7 @@
       ansible.builtin.file:
         path: "{{ __restore_staging }}/{{ item.0.node }}{{ item.1 }}"
         state: absent
-      loop: "{{ __restore_found | product(['', '.store']) }}"
+      loop: "{{ restore_sources | product(['', '.store']) }}"
       loop_control:
         label: "{{ item.0.node }}{{ item.1 }}"
 
@@ -21,7 +21,7 @@
     - name: Build the data directories from the files that the target time needs
       ansible.builtin.import_tasks: build.yml
       vars:
-        __restore_building: "{{ __restore_found | rejectattr('source', 'eq', 'nothing') }}"
+        __restore_building: "{{ restore_sources | rejectattr('source', 'eq', 'nothing') }}"
         __restore_whole: false
 
     - name: Record the nodes with a damaged file
@@ -42,7 +42,7 @@
         owner: "10002"
         group: root
         mode: "0700"
-      loop: "{{ __restore_found }}"
+      loop: "{{ restore_sources }}"
       loop_control:
         label: "{{ item.node }}"
       when: not ansible_check_mode
@@ -55,7 +55,7 @@
         owner: "10002"
         group: root
         mode: "0600"
-      loop: "{{ __restore_found | selectattr('source', 'eq', 'nothing') }}"
+      loop: "{{ restore_sources | selectattr('source', 'eq', 'nothing') }}"
       loop_control:
         label: "{{ item.node }}"
       when: not ansible_check_mode
@@ -67,7 +67,7 @@
         owner: "10002"
         group: root
         mode: "0600"
-      loop: "{{ __restore_found }}"
+      loop: "{{ restore_sources }}"
       loop_control:
         label: "{{ item.node }}"
       when: not ansible_check_mode
@@ -76,7 +76,7 @@
       ansible.builtin.file:
         path: "{{ __restore_staging }}/{{ item.node }}.store"
         state: absent
-      loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
+      loop: "{{ restore_sources | selectattr('source', 'eq', 'repository') }}"
       loop_control:
         label: "{{ item.node }}"
   rescue:

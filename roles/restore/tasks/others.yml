@@ -18,7 +18,7 @@
 
 - name: Read the active region epoch
   holdfast_command: {argv: [region, status]}
-  register: __restore_region
+  register: __restore_status
   changed_when: false
   check_mode: false
 
@@ -29,9 +29,9 @@
       The backup of {{ item.node }} at {{ item.moment }} is from region epoch {{ item.region_epoch }}, but epoch {{ __restore_epoch }} is active, so its data
       would not be merged. Nothing was changed. Choose a later time, or refill the node from its peers with -e to=nothing.
     quiet: true
-  loop: "{{ __restore_found | default([]) | rejectattr('source', 'eq', 'nothing') }}"
+  loop: "{{ restore_sources | default([]) | rejectattr('source', 'eq', 'nothing') }}"
   loop_control:
     label: "{{ item.node }}"
   vars:
     # Use the serving epoch. The highest epoch of any node may be the one at which the other region was fenced.
-    __restore_epoch: "{{ (__restore_region.stdout | from_json).serving_epoch }}"
+    __restore_epoch: "{{ (__restore_status.stdout | from_json).serving_epoch }}"

@@ -2,9 +2,9 @@
 # in the same play.
 - name: Wait for the nodes to become members
   holdfast_command: {argv: [region, status]}
-  register: __restore_region
+  register: __restore_status
   changed_when: false
-  until: (__restore_region.stdout | from_json).nodes | dict2items | selectattr('key', 'in', restore_nodes) | map(attribute='value.state') | unique == ['member']
+  until: (__restore_status.stdout | from_json).nodes | dict2items | selectattr('key', 'in', restore_nodes) | map(attribute='value.state') | unique == ['member']
   retries: 10
   delay: 1
 
@@ -17,7 +17,7 @@
     quiet: true
   vars:
     __restore_epochs: >-
-      {{ (__restore_region.stdout | from_json).nodes.values() | selectattr('state', 'defined') | selectattr('state', 'eq', 'member')
+      {{ (__restore_status.stdout | from_json).nodes.values() | selectattr('state', 'defined') | selectattr('state', 'eq', 'member')
          | map(attribute='membership_epoch') | list }}
 
 # Count the peers first, so that new keys cannot make this node seem behind. Retry, because deleted keys may be collected in between.

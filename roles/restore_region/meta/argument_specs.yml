@@ -79,35 +79,35 @@ argument_specs:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact __restore_region_plan, set by plan.
+        description: The fact restore_region_planned, set by plan.
   end:
     short_description: Mark the restore as finished
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact __restore_region_plan, set by plan.
+        description: The fact restore_region_planned, set by plan.
   fenced:
     short_description: Check that every node is fenced, or lift the fence and fail
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact __restore_region_plan, set by plan.
+        description: The fact restore_region_planned, set by plan.
   adopt:
     short_description: Activate the region at a new epoch, or lift the fence of an abandoned run
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact __restore_region_plan, set by plan.
+        description: The fact restore_region_planned, set by plan.
   verify:
     short_description: Wait until the standby has the restored data
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact __restore_region_plan, set by plan.
+        description: The fact restore_region_planned, set by plan.
   preview:
     short_description: Show what the restore would change on each node
     options:

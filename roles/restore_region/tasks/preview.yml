@@ -1,5 +1,5 @@
-# Describes what the restore would change on each node. Needs the staged data and running nodes. Sets __restore_region_previews (counts
-# only) and __restore_region_examples, which contains users' keys and must go only to the terminal.
+# Describes what the restore would change on each node. Needs the staged data and running nodes. Sets restore_region_preview_lines (counts
+# only) and restore_region_example_lines, which contains users' keys and must go only to the terminal.
 - name: Preview the restore
   block:
     - name: Start a temporary Redis on the staged data
@@ -19,8 +19,8 @@
 
     - name: Combine the comparisons of all hosts
       ansible.builtin.set_fact:
-        __restore_region_previews: "{{ __restore_region_comparisons | restore_region_preview }}"
-        __restore_region_examples: "{{ __restore_region_comparisons | restore_region_examples }}"
+        restore_region_preview_lines: "{{ __restore_region_comparisons | restore_region_preview }}"
+        restore_region_example_lines: "{{ __restore_region_comparisons | restore_region_examples }}"
       vars:
         __restore_region_comparisons: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_comparison') | flatten }}"
   rescue:

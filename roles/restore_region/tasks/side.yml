@@ -1,5 +1,5 @@
-# Sets __restore_region_side to "restored" if this host's region is active or has an unfinished restore, else to "standing_by". Also sets
-# __restore_region_epoch, the active epoch. Fails unless exactly one region qualifies. Changes nothing.
+# Sets restore_region_side to "restored" if this host's region is active or has an unfinished restore, else to "standing_by". Also sets
+# restore_region_active_epoch, the active epoch. Fails unless exactly one region qualifies. Changes nothing.
 - name: Read the records of earlier restores
   ansible.builtin.command: find {{ __restore_region_records }} -maxdepth 1 -name *.json -exec cat {} +
   register: __restore_region_read
@@ -28,8 +28,8 @@
 
 - name: Record whether this host's region is active
   ansible.builtin.set_fact:
-    __restore_region_side: "{{ 'restored' if __restore_region_mine else 'standing_by' }}"
-    __restore_region_epoch: "{{ (__restore_region_status.stdout | from_json).serving_epoch }}"
+    restore_region_side: "{{ 'restored' if __restore_region_mine else 'standing_by' }}"
+    restore_region_active_epoch: "{{ (__restore_region_status.stdout | from_json).serving_epoch }}"
   vars:
     __restore_region_mine: "{{ (__restore_region_status.stdout | from_json | restore_region_serves) or __restore_region_unfinished | length > 0 }}"
 
@@ -41,11 +41,11 @@
       exactly one active region. Nothing was changed. Check `holdfast region status`; if the active region is lost, use runbooks/dr_failover.yml.
     quiet: true
   vars:
-    __restore_region_sides: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_region_side', 'defined') }}"
+    __restore_region_sides: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('restore_region_side', 'defined') }}"
     __restore_region_meant: >-
-      {{ __restore_region_sides | selectattr('__restore_region_side', 'eq', 'restored') | map(attribute='__restore_region_status.stdout')
+      {{ __restore_region_sides | selectattr('restore_region_side', 'eq', 'restored') | map(attribute='__restore_region_status.stdout')
          | map('from_json') | map(attribute='region') | unique }}
 
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
-  when: __restore_region_side == 'restored'  # `without` may name hosts of the restored region, which the standby does not have
+  when: restore_region_side == 'restored'  # `without` may name hosts of the restored region, which the standby does not have

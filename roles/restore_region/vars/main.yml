@@ -1,7 +1,7 @@
 __restore_region_records: /etc/holdfast/restored
 # Role restore's staging directory. It also holds the temporary Redis sockets.
 __restore_region_staging: "{{ restore_region_data_directory }}/.restore"
-__restore_region_names: "{{ restore_region_host_nodes | map(attribute='name') | difference(restore_region_without) }}"
+restore_region_included_nodes: "{{ restore_region_host_nodes | map(attribute='name') | difference(restore_region_without) }}"
 # Hosts that have a node to restore, but have dropped out of the run.
 __restore_region_absent: >-
   {{ restore_region_nodes | rejectattr('name', 'in', restore_region_without) | map(attribute='host') | unique | difference(ansible_play_hosts) }}

@@ -36,12 +36,12 @@
 
 - name: Check the order of the stages
   ansible.builtin.assert:
-    that: __rotation_store.wrong == ''
-    fail_msg: "{{ __rotation_store.wrong }}"
+    that: rotation_store_result.wrong == ''
+    fail_msg: "{{ rotation_store_result.wrong }}"
     quiet: true
 
 - name: Record the stages to run
   ansible.builtin.set_fact:
-    __rotation_steps: "{{ [] if ansible_check_mode else __rotation_store.steps }}"
-    __rotation_plan: "{{ __rotation_store.steps }}"
-    __rotation_kinds: "{{ __rotation_store.kinds }}"
+    rotation_steps_to_run: "{{ [] if ansible_check_mode else rotation_store_result.steps }}"
+    rotation_planned_steps: "{{ rotation_store_result.steps }}"
+    rotation_selected_kinds: "{{ rotation_store_result.kinds }}"

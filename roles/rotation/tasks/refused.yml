@@ -34,8 +34,8 @@
     label: "{{ item.0 }} {{ item.1.key }}"
   vars:
     __rotation_tokens: >-
-      {{ __rotation_store.retired.tokens | dict2items | map('combine', {'old': true})
-         + __rotation_store.tokens | dict2items | map('combine', {'old': false}) }}
+      {{ rotation_store_result.retired.tokens | dict2items | map('combine', {'old': true})
+         + rotation_store_result.tokens | dict2items | map('combine', {'old': false}) }}
   no_log: true
   delegate_to: localhost
   become: false
@@ -53,16 +53,16 @@
   register: __rotation_keys
   changed_when: false
   failed_when: >-
-    __rotation_keys.rc != 0 or __rotation_store.given.app_secret_key | hash('sha256') not in __rotation_keys.stdout
+    __rotation_keys.rc != 0 or rotation_store_result.given.app_secret_key | hash('sha256') not in __rotation_keys.stdout
     or 'secret_key_previous' in __rotation_keys.stdout
-  when: "'app_secret_key' in __rotation_store.retired and rotation_urls | length > 0"
+  when: "'app_secret_key' in rotation_store_result.retired and rotation_urls | length > 0"
 
 # Run on a host, because the control machine may have no access to the registry.
 - name: Verify that the registry rejects the old password and accepts the new one
   ansible.builtin.uri:
     url: "https://{{ rotation_registry_address }}/v2/"
     url_username: "{{ rotation_registry_username }}"
-    url_password: "{{ __rotation_store[item.of].registry_password }}"
+    url_password: "{{ rotation_store_result[item.of].registry_password }}"
     force_basic_auth: true
     ca_path: /etc/docker/certs.d/{{ rotation_registry_address }}/ca.crt
     status_code: "{{ item.status }}"
@@ -72,4 +72,4 @@
     - {label: new, of: given, status: 200}
   loop_control:
     label: "{{ item.label }}"
-  when: rotation_registry_address != '' and 'registry_password' in __rotation_store.retired
+  when: rotation_registry_address != '' and 'registry_password' in rotation_store_result.retired

@@ -8,7 +8,7 @@
     state: "{{ __rotation_state }}"
     wanted: "{{ rotation_stage }}"
     kinds: "{{ rotation_kinds }}"
-  register: __rotation_store
+  register: rotation_store_result
   no_log: true
   delegate_to: localhost
   become: false

@@ -3,8 +3,8 @@ __rotation_users: >-
   {%- set users = [] -%}
   {%- for user in ['service', 'operator', 'replica'] -%}
   {%- set name = 'redis_node_' ~ user ~ '_password' -%}
-  {%- if name in __rotation_store.retired -%}
-  {%- set _ = users.append({'name': user, 'old': __rotation_store.retired[name], 'new': __rotation_store.given[name]}) -%}
+  {%- if name in rotation_store_result.retired -%}
+  {%- set _ = users.append({'name': user, 'old': rotation_store_result.retired[name], 'new': rotation_store_result.given[name]}) -%}
   {%- endif -%}
   {%- endfor -%}
   {{ users }}

@@ -1,4 +1,4 @@
-# Sets __slow_plan: the host, and its nodes and app instances to stop or start. Fails if nothing could take over. Changes nothing.
+# Sets slow_plan: the host, and its nodes and app instances to stop or start. Fails if nothing could take over. Changes nothing.
 - name: Read whether the part can be stopped or started
   ansible.builtin.command:
     argv: "{{ __slow_program + (['--out', slow_out] if slow_out else ['--back', slow_back]) }}"
@@ -20,4 +20,4 @@
 
 - name: Record its containers
   ansible.builtin.set_fact:
-    __slow_plan: "{{ __slow_planned.stdout | from_json }}"
+    slow_plan: "{{ __slow_planned.stdout | from_json }}"

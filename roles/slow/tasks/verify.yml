@@ -1,4 +1,4 @@
-# Verifies that the containers in __slow_plan have stopped or started. Run on their host.
+# Verifies that the containers in slow_plan have stopped or started. Run on their host.
 - name: Read the part's state until it has changed
   ansible.builtin.command: holdfast slow --json --seconds 0.1
   register: __slow_now

@@ -20,7 +20,7 @@ __slow_input: >-
 __slow_wrong: >-
   {%- set wrong = [] -%}
   {%- set now = __slow_now.stdout | from_json if __slow_now.stdout | default('') is match('{') else {'states': {}} -%}
-  {%- for name in __slow_plan.nodes + __slow_plan.replicas -%}
+  {%- for name in slow_plan.nodes + slow_plan.replicas -%}
   {%- set state = now.states[name] | default('gone') -%}
   {%- set right = ['stopped'] if slow_out else ['ready', 'votes'] + (['runs'] if name is match('app_replicate') or not now.serves | default(true) else []) -%}
   {%- if state not in right -%}{%- set _ = wrong.append(name ~ ' is ' ~ {'runs': 'not ready yet'}.get(state, state)) -%}{%- endif -%}

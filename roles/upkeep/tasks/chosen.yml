@@ -1,17 +1,17 @@
-# Selects the hosts to update. Sets __upkeep_chosen: `hosts` in order, the plan's `lines`, and the reachable hosts (`there`). Needs
+# Selects the hosts to update. Sets upkeep_update_plan: `hosts` in order, the plan's `lines`, and the reachable hosts (`there`). Needs
 # updates.yml.
 - name: Select the hosts to update
   ansible.builtin.set_fact:
-    __upkeep_chosen: "{{ __upkeep_all_todo | upkeep_chosen(upkeep_reboot) }}"
+    upkeep_update_plan: "{{ __upkeep_all_todo | upkeep_chosen(upkeep_reboot) }}"
 
 - name: Show the hosts that are skipped
   ansible.builtin.debug:
-    msg: "{{ __upkeep_chosen.rest }}"
+    msg: "{{ upkeep_update_plan.rest }}"
   run_once: true
-  when: __upkeep_chosen.rest != ''
+  when: upkeep_update_plan.rest != ''
 
 - name: Check quorum without each selected host
   ansible.builtin.include_tasks: others.yml
   when:
-    - inventory_hostname in __upkeep_chosen.hosts and not __upkeep_chosen.goes_on
+    - inventory_hostname in upkeep_update_plan.hosts and not upkeep_update_plan.goes_on
     - upkeep_region != '' and upkeep_region == __upkeep_serving

@@ -5,7 +5,7 @@
 
 - name: Check quorum without the host's nodes
   ansible.builtin.include_tasks: others.yml
-  when: __redis_node_roles.values() | select('eq', 'primary') | length > 0 and __redis_node_serving | selectattr('region', 'eq', upkeep_region) | length > 0
+  when: redis_node_roles.values() | select('eq', 'primary') | length > 0 and redis_node_active_regions | selectattr('region', 'eq', upkeep_region) | length > 0
 
 - name: Drain the app instances
   ansible.builtin.include_role: {name: app, tasks_from: drain}

@@ -1,7 +1,7 @@
 # Installs Debian's updates, and reboots if that is requested or the updates need it. Needs updates.yml.
 - name: Assert that the host is not the control machine
   ansible.builtin.assert:
-    that: not __upkeep_look.control or upkeep_reboot == 'false'
+    that: not upkeep_host_state.control or upkeep_reboot == 'false'
     fail_msg: >-
       {{ inventory_hostname }} is the control machine, and rebooting it would end this run. Nothing was changed there. Run this from another machine, or add -e
       reboot=false and reboot it manually.
@@ -22,4 +22,4 @@
 
 - name: Reboot the host
   ansible.builtin.include_tasks: restart.yml
-  when: upkeep_reboot == 'true' or (upkeep_reboot == '' and __upkeep_look.restart != '')
+  when: upkeep_reboot == 'true' or (upkeep_reboot == '' and upkeep_host_state.restart != '')

@@ -23,5 +23,5 @@
   ansible.builtin.set_fact:
     __upkeep_todo:
       packages: "{{ __upkeep_upgrade.stdout_lines | select('match', 'Inst ') | map('split') | map(attribute=1) | list }}"
-      restart: "{{ __upkeep_look.restart }}"
-      begun: "{{ __upkeep_look.work == 'update' }}"
+      restart: "{{ upkeep_host_state.restart }}"
+      begun: "{{ upkeep_host_state.work == 'update' }}"

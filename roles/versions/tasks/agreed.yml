@@ -9,5 +9,5 @@
       ({{ __versions_again.left.why }}). Put the running values in the inventory: {{ __versions_again.runs | to_json }}. To retry the rolled-back settings with
       a canary, use runbooks/deploy.yml.
   vars:
-    __versions_again: "{{ versions_known | versions_again(__app_version.wanted.settings, inventory_hostname) }}"
+    __versions_again: "{{ versions_known | versions_again(app_host_version.wanted.settings, inventory_hostname) }}"
   when: __versions_again | length > 0

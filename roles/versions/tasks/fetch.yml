@@ -1,7 +1,7 @@
 # Pulls the target version's images before any running container is touched.
 - name: Read which images are present
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ item | quote }}
-  loop: "{{ __versions_to.images.values() }}"
+  loop: "{{ versions_target.images.values() }}"
   register: __versions_images
   changed_when: false
   failed_when: false  # 1: it is missing

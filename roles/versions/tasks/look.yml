@@ -18,4 +18,4 @@
 
 - name: Record the running version
   ansible.builtin.set_fact:
-    __versions_here: "{{ __versions_seen.stdout_lines | versions_here(__app_version.given) }}"
+    __versions_here: "{{ __versions_seen.stdout_lines | versions_here(app_host_version.given) }}"

@@ -4,17 +4,17 @@ __versions_all_wanted: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | ma
 
 __versions_lines: >-
   {%- set lines = [] -%}
-  {%- for host, behind in ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__versions_behind')) if behind | length > 0 -%}
+  {%- for host, behind in ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'versions_outdated_images')) if behind | length > 0 -%}
   {%- set _ = lines.append(host ~ ' gets ' ~ behind | join(' and ')) -%}
   {%- endfor -%}
   {%- if not lines -%}
-  {%- set _ = lines.append('Nothing to do: every host runs ' ~ __versions_to.version ~ '.') -%}
+  {%- set _ = lines.append('Nothing to do: every host runs ' ~ versions_target.version ~ '.') -%}
   {%- else -%}
-  {%- set _ = lines.insert(0, 'From ' ~ __versions_from.version ~ ' to ' ~ __versions_to.version) -%}
-  {%- for name, value in __versions_to.settings.all.items() if __versions_from.settings.all[name] | default('') != value -%}
-  {%- set _ = lines.append(name ~ ': ' ~ __versions_from.settings.all[name] | default('not set') ~ ' becomes ' ~ value) -%}
+  {%- set _ = lines.insert(0, 'From ' ~ versions_source.version ~ ' to ' ~ versions_target.version) -%}
+  {%- for name, value in versions_target.settings.all.items() if versions_source.settings.all[name] | default('') != value -%}
+  {%- set _ = lines.append(name ~ ': ' ~ versions_source.settings.all[name] | default('not set') ~ ' becomes ' ~ value) -%}
   {%- endfor -%}
-  {%- for one in versions_known if one.left is defined and one.version == __versions_to.version -%}
+  {%- for one in versions_known if one.left is defined and one.version == versions_target.version -%}
   {%- set _ = lines.append('This version was rolled back at ' ~ one.left.at ~ ': ' ~ one.left.why) -%}
   {%- endfor -%}
   {%- endif -%}

@@ -32,7 +32,7 @@ def rendered(tmp_path_factory) -> Path:
             {"ansible.builtin.template": {"src": source, "dest": f"{place}/{name}.conf"}, "vars": given},
             {"ansible.builtin.copy": {"content": COMMAND["stdin"], "dest": f"{place}/{name}.sent"}, "vars": given},
         ]
-    done = run_play(place, {"vars": {"__redis_node_roles": {"db_g1": "primary"}}, "tasks": tasks})
+    done = run_play(place, {"vars": {"redis_node_roles": {"db_g1": "primary"}}, "tasks": tasks})
     assert done.returncode == 0, done.stdout + done.stderr
     return place
 

@@ -51,7 +51,7 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
         "region_replay": replay,
         "drill_urls": {"cp": "", "ap": ""},
         "__drill_python": [str(tmp_path / "holdfast")],
-        "__region_seen": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
+        "region_status": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
     }
     code, output = runs.run("-e", json.dumps(given))
     assert (code == 0) == passes, output

@@ -29,7 +29,7 @@ HOST_VARIABLES = {
 def rendered(place, **given):
     """The version that role app derives from its Compose file with these variables. Settings may be strings."""
     place.mkdir(exist_ok=True)
-    write = {"ansible.builtin.copy": {"content": "{{ __app_version | to_json }}", "dest": str(place / "version")}}
+    write = {"ansible.builtin.copy": {"content": "{{ app_host_version | to_json }}", "dest": str(place / "version")}}
     tasks = [{"ansible.builtin.import_role": {"name": "app", "tasks_from": "version"}}, write]
     done = run_play(place, {"tasks": tasks}, "-e", json.dumps(HOST_VARIABLES | given), hosts={"one": {}})
     assert done.returncode == 0, done.stdout
