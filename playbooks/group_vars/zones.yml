@@ -68,6 +68,8 @@ data_format_hosts: "{{ groups.zones }}"
 data_format_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 
 versions_images: {app: "{{ app_image }}", edge: "{{ edge_image }}"}
+docker_engine_kept_images: "{{ versions_known | map(attribute='images') | list + [versions_images] }}"
+app_version_history: "{{ versions_known }}"
 versions_serving: "{{ groups.versions_serving | default([]) }}"
 drill_edge_port: "{{ edge_cp_port | int }}"
 # Per-zone URLs, so that the clients that evaluate a new version can measure each zone separately.

@@ -89,7 +89,6 @@ class NameServers:
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
         [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
         self.play["vars"] = {"failover_by_itself": False}
-        shutil.copytree(ROOT / "roles/region", place / "roles/region")
 
     def run(self, **servers):
         """Run the play, and return (exit code, hosts that switched DNS, output).

@@ -226,8 +226,9 @@ class Stage:
         opened = roles / "evidence/tasks/open.yml"
         opened.write_text(yaml.safe_dump([task for task in yaml.safe_load(opened.read_text()) if "ansible.builtin.file" not in task]))
         (roles / "evidence/meta/argument_specs.yml").unlink()  # validation would add a task per call and host
+        shutil.copytree(ROOT / "roles/network", roles / "network")
         shutil.copytree(ROOT / "roles/region/library", roles / "region/library")
-        for name in ("tasks/reach.yml", "tasks/answers.yml", "vars/main.yml"):
+        for name in ("tasks/reach.yml", "vars/main.yml"):
             (roles / "region" / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         shutil.copytree(ROOT / "roles/versions/filter_plugins", roles / "versions/filter_plugins")

@@ -27,3 +27,4 @@ app_node_access: {}
 app_witness: ""
 app_failover_detection_seconds: 6
 app_failover_rpo_seconds: 300
+app_version_history: []

@@ -174,6 +174,11 @@ argument_specs:
         elements: str
         default: []
         description: For main, ready, drain and start. The containers to act on; empty for all.
+      app_version_history:
+        type: list
+        elements: dict
+        default: []
+        description: The entries of versions.lock.yml. Preflight refuses the settings of a version that was rolled back.
   preflight: *main
   bootstrap: *main
   join: *main

@@ -15,4 +15,4 @@
   ansible.builtin.import_tasks: compatible.yml
 
 - name: Keep the previous image for a rollback
-  ansible.builtin.import_role: {name: versions, tasks_from: keep, rolespec_validate: false}
+  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}

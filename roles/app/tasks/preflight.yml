@@ -87,8 +87,8 @@
   when: app_workers | int > 1
 
 - name: Assert that these settings were not rolled back
-  ansible.builtin.include_role: {name: versions, tasks_from: agreed}
-  when: versions_known | default([]) | selectattr('left', 'defined') | length > 0
+  ansible.builtin.include_tasks: refuse_rolled_back.yml
+  when: app_version_history | selectattr('left', 'defined') | length > 0
 
 - name: Assert that the secrets are strong
   ansible.builtin.assert:

@@ -14,7 +14,7 @@
   when: ansible_play_hosts != ansible_play_hosts_all and dns_failover_provider == 'gdnsd'
 
 - name: Check SSH connectivity
-  ansible.builtin.import_role: {name: region, tasks_from: answers}
+  ansible.builtin.import_role: {name: network, tasks_from: ssh, rolespec_validate: false}
   run_once: true
 
 - name: Check that every live name server can be updated

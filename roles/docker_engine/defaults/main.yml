@@ -6,3 +6,4 @@ docker_engine_log_max_size: 10m
 docker_engine_log_max_files: 3
 docker_engine_mtu: 0
 docker_engine_reached: []
+docker_engine_kept_images: []

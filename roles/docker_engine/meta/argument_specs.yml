@@ -67,3 +67,7 @@ argument_specs:
   preflight: *main
   settled:
     short_description: Wait for an interrupted run's Compose process and remove the temporary containers it left
+  keep_images:
+    short_description: Protect the running images and those for a rollback from docker image prune
+    options:
+      docker_engine_kept_images: {type: list, elements: dict, default: [], description: "For each version to keep, its images by role name."}

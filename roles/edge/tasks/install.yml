@@ -12,4 +12,4 @@
   when: not ansible_check_mode
 
 - name: Keep the previous image for a rollback
-  ansible.builtin.import_role: {name: versions, tasks_from: keep, rolespec_validate: false}
+  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}

@@ -23,7 +23,8 @@
   when: not ansible_check_mode
 
 - name: Open a new SSH connection
-  ansible.builtin.include_role: {name: region, tasks_from: reached}
+  ansible.builtin.include_role: {name: network, tasks_from: ssh, rolespec_validate: false}
+  vars: {network_ssh_hosts: ["{{ inventory_hostname }}"], network_ssh_timeout_seconds: 15}
   when: not ansible_check_mode
 
 - name: Verify that a new connection from the control machine gets through

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
-module: region_reach
+module: network_reach
 short_description: Which hosts answer SSH
 description:
   - Changes nothing. Hosts are probed in parallel, so any number of dead ones cost one timeout.
@@ -26,7 +26,7 @@ options:
   seconds_through_others: {type: float, default: 8, description: The same for hosts that are reached through another one.}
 author: Holdfast
 """
-EXAMPLES = "- region_reach: {hosts: {a1: [192.0.2.11, 22], b1: [192.0.2.12, 0, -J jump.example.net]}}"
+EXAMPLES = "- network_reach: {hosts: {a1: [192.0.2.11, 22], b1: [192.0.2.12, 0, -J jump.example.net]}}"
 RETURN = """
 answering: {type: list, returned: always, description: Names of those that answer.}
 """

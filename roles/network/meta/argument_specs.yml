@@ -25,3 +25,9 @@ argument_specs:
         default: "0"
         description: The inventory's zone_round_trip_ms, which the measured round trips between zones are compared with.
   preflight: *main
+  ssh: &ssh
+    short_description: Probe the hosts' SSH servers from the control machine
+    options:
+      network_ssh_hosts: {type: list, elements: str, default: "{{ ansible_play_hosts }}", description: Inventory names of the hosts to probe.}
+      network_ssh_timeout_seconds: {type: int, default: 2, description: How long an SSH server may take to answer.}
+  host_key: *ssh

@@ -1,6 +1,6 @@
 # Probes all hosts in parallel, so that dead ones do not delay a failover. The play continues on the hosts that answer.
 - name: Check SSH connectivity
-  ansible.builtin.import_tasks: answers.yml
+  ansible.builtin.import_role: {name: network, tasks_from: ssh, rolespec_validate: false}
   run_once: true
 
 - name: Require accept_unfenced for unreachable hosts

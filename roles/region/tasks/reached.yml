@@ -1,4 +1,3 @@
-# Probes each host over a new SSH connection, for roles that change access. network_ssh_probe.answering lists the host on success.
 - name: Check that the host accepts a new SSH connection
-  ansible.builtin.import_tasks: answers.yml
-  vars: {__region_ssh_hosts: ["{{ inventory_hostname }}"], __region_ssh_seconds: 15}
+  ansible.builtin.import_role: {name: network, tasks_from: ssh, rolespec_validate: false}
+  vars: {network_ssh_hosts: ["{{ inventory_hostname }}"], network_ssh_timeout_seconds: 15}

@@ -1,8 +1,8 @@
 # Drops the hosts that do not accept SSH from the run. That costs one short timeout in total, instead of Ansible's connection timeout at each attempt.
 - name: Probe the hosts in parallel
-  ansible.builtin.import_tasks: answers.yml
+  ansible.builtin.import_role: {name: network, tasks_from: ssh, rolespec_validate: false}
   run_once: true
-  vars: {__region_ssh_hosts: "{{ __region_probed }}", __region_ssh_seconds: "{{ region_probe_timeout_seconds | int }}"}
+  vars: {network_ssh_hosts: "{{ __region_probed }}", network_ssh_timeout_seconds: "{{ region_probe_timeout_seconds | int }}"}
 
 - name: Skip the hosts that are down
   region_unreachable:

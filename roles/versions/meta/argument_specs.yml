@@ -55,4 +55,3 @@ argument_specs:
   running: *main
   note: *main
   agreed: *main
-  keep: *main

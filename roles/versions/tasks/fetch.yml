@@ -27,7 +27,7 @@
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
 
 - name: Tag the current and target images
-  ansible.builtin.import_tasks: keep.yml
+  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}
 
 - name: Check the pulled image
   ansible.builtin.include_role: {name: app, tasks_from: compatible}

@@ -11,12 +11,12 @@ from own_host import OwnHost
 from role_modules import load
 from runs import ROOT
 
-MODULE = load("region", "region_reach")
+MODULE = load("network", "network_reach")
 PROBE = f"""
 import json, sys
-sys.path[:0] = [{str(ROOT / "roles/region/library")!r}]
-import region_reach
-print(json.dumps([region_reach.answers("127.0.0.1", port, sys.argv[1:], seconds_through_others=60) for port in (2222, 2223, 22)]))
+sys.path[:0] = [{str(ROOT / "roles/network/library")!r}]
+import network_reach
+print(json.dumps([network_reach.answers("127.0.0.1", port, sys.argv[1:], seconds_through_others=60) for port in (2222, 2223, 22)]))
 """
 
 

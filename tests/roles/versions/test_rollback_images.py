@@ -30,13 +30,14 @@ esac
 
 @pytest.mark.parametrize("role", ["edge", "app"])
 def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, path, role):
-    tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/install.yml").read_text()) if "versions" in str(task)]
+    tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/install.yml").read_text()) if "keep_images" in str(task)]
     given = {"versions_known": [{"images": {role: image(role, digit)}} for digit in "10"], "versions_images": {role: image(role, "3")}}
+    given["docker_engine_kept_images"] = yaml.safe_load((ROOT / "playbooks/group_vars/zones.yml").read_text())["docker_engine_kept_images"]
     succeeded(run_play(tmp_path, {"tasks": tasks}, variables=given, PATH=path))
     kept = [(role, "1"), ("app", "2"), ("edge", "2"), (role, "3")]
     assert set((tmp_path / "tags").read_text().splitlines()) == {f"{image(name, n)} holdfast/{name}:{n * 12}" for name, n in kept}
 
 
 def test_dockers_own_error_is_reported(path):
-    done = subprocess.run([ROOT / "roles/versions/files/tag.sh", image("app", "f")], env={"PATH": path}, capture_output=True, text=True)
+    done = subprocess.run([ROOT / "roles/docker_engine/files/tag.sh", image("app", "f")], env={"PATH": path}, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (1, "ENOSPC\n")
