@@ -45,13 +45,13 @@
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
     - name: Detect the active region
-      ansible.builtin.import_role: {name: restore_region, tasks_from: side}
+      ansible.builtin.import_role: {name: region, tasks_from: active}
 
     - name: Group the hosts by region state
-      ansible.builtin.group_by: {key: "side_{{ restore_region_side }}"}
+      ansible.builtin.group_by: {key: "side_{{ 'active' if region_is_active else 'standby' }}"}
 
 - name: "2 Preflight: compare the nodes"
-  hosts: side_restored
+  hosts: side_active
   become: true
   any_errors_fatal: true
   tags: always
@@ -60,7 +60,7 @@
       ansible.builtin.import_role: {name: region, tasks_from: differences}
 
 - name: "3 Confirm: review the plan"
-  hosts: side_restored
+  hosts: side_active
   become: true
   any_errors_fatal: true
   tags: always
@@ -75,7 +75,7 @@
       when: region_differences.healable > 0
 
 - name: "5 Switch: repair the keys"
-  hosts: side_restored
+  hosts: side_active
   become: true
   any_errors_fatal: true
   tags: always
@@ -89,7 +89,7 @@
       when: region_differences.healable > 0 and not ansible_check_mode
 
 - name: "6 Verify: compare again"
-  hosts: side_restored
+  hosts: side_active
   become: true
   any_errors_fatal: true
   tags: always

@@ -274,6 +274,7 @@ class Stage:
             region = HOSTS[name]
             known = {"region": region, "region_other": "west" if region == "east" else "east", "ansible_connection": "local"}
             known["restore_region_side"] = "restored" if region == "east" else "standing_by"
+            known["region_is_active"] = region == "east"
             known["redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
             # All hosts run on this machine, so keep their files out of its system paths. Only a host variable can override the paths in the
             # runbooks' group_vars.

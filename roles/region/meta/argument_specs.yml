@@ -114,6 +114,8 @@ argument_specs:
         description: The only key to compare (-e key=); empty for all keys.
   heal: *differences
   healed: *differences
+  active:
+    short_description: Detect the active region
   auto:
     short_description: Read the state of automatic failover
     options: {}
