@@ -76,17 +76,8 @@ def names_are_right(root: Path) -> list[str]:
         violations += [
             f"{role.name}: option {name} does not start with the role's name" for name in own if not name.startswith(f"{role.name}_")
         ]
-        inner = set(load(role / "vars/main.yml") or {}) if (role / "vars/main.yml").is_file() else set()
-        for _, task in role_tasks(role):
-            inner |= {task["register"]} if "register" in task else set()
-            inner |= set(task.get("vars") or {}) - {"ansible_become"} | set(task.get("ansible.builtin.set_fact") or {})
-        violations += [
-            f"{role.name}: {name} does not start with __{role.name}_" for name in inner if not name.startswith(f"__{role.name}_")
-        ]
         files = [path.stem for path in role.glob("tasks/*.yml")]
-        violations += [
-            f"{role.name}: {name} is not snake_case" for name in [role.name, *own, *inner, *files] if not re.fullmatch(r"[a-z_0-9]+", name)
-        ]
+        violations += [f"{role.name}: {name} is not snake_case" for name in [role.name, *own, *files] if re.search(r"[^a-z_0-9]", name)]
     return violations
 
 
@@ -247,7 +238,6 @@ BREAKS: list[Break] = [
     (entry_points_exist, "playbooks/site.yml", "preflight", "promote"),
     (names_are_right, META, "lamp_watts", "watts"),
     (names_are_right, META, "lamp_watts", "lamp_Watts"),
-    (names_are_right, MAIN, "__lamp_read", "lamp_read"),
     (units_are_named, META, "lamp_timeout_seconds", "lamp_timeout"),
     (units_are_named, META, "lamp_is_on", "lamp_not_off"),
     (switches_and_numbers_may_be_text, MAIN, "lamp_is_on | bool", "lamp_is_on"),

@@ -60,13 +60,13 @@ def strings(document: Any, key: str = "") -> Iterator[tuple[str, str]]:
         yield key, document
 
 
-def templates(root: Path) -> Iterator[tuple[str, str]]:
-    """Yield (file, text) for all Jinja in roles, playbooks and runbooks, except messages."""
+def templates(root: Path, messages: bool = False) -> Iterator[tuple[str, str]]:
+    """Yield (file, text) for all Jinja in roles, playbooks and runbooks. Messages are included only on request."""
     for path in sorted(path for place in ("roles", "playbooks", "runbooks") for path in (root / place).rglob("*")):
         name = str(path.relative_to(root))
         if path.suffix == ".j2":
             yield name, path.read_text()
         elif path.suffix == ".yml" and not {"files", "meta"} & set(path.parts):
             for key, text in strings(load(path)):
-                if key not in MESSAGES:
+                if messages or key not in MESSAGES:
                     yield name, f"{{{{ {text} }}}}" if key in CONDITIONS and "{{" not in text else text

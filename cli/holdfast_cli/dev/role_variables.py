@@ -1,4 +1,4 @@
-"""Writes docs/variables.md from the roles' argument specs. Run it after editing a meta/argument_specs.yml or a play's variables."""
+"""Writes docs/variables.md from the roles' argument specs and outputs. Run it after editing those or a play's variables."""
 
 import json
 import re
@@ -12,16 +12,25 @@ PAGE = "docs/variables.md"
 INTRODUCTION = """\
 # Role variables
 
-Generated from `roles/*/meta/argument_specs.yml` by `python cli/holdfast_cli/dev/role_variables.py`.
+Generated from `roles/*/meta` by `python cli/holdfast_cli/dev/role_variables.py`.
 
 Set a variable anywhere in your inventory, and run `holdfast-deploy site`. Most deployments need only the [main settings](#main-settings).
 [Other settings](#other-settings) are for tuning, and the playbooks fill in the [derived variables](#derived-variables).
+Roles return their results in [outputs](#outputs).
 """
 DERIVED = """
 ## Derived variables
 
 These are computed from your hosts, the vault and other variables, in `playbooks/group_vars` or the role's `defaults/main.yml`, or passed
 in for [one run](../runbooks/README.md). Your inventory overrides a computed value. Fixed defaults are in parentheses.
+"""
+OUTPUTS = """
+## Outputs
+
+A play can read these after it has imported the entry point. Do not set them. Names that start with `__` are private to their role.
+
+| variable | role | entry point | meaning |
+| --- | --- | --- | --- |
 """
 #: The settings that operators choose, by heading.
 MAIN = {
@@ -53,6 +62,7 @@ DEFAULT_TEXTS = {"backup_repository": "the operations host"}
 TUNABLE = {"backup_server_directory", "drill_reads_per_second", "drill_seconds", "drill_writes_per_second", "verify_strict"}
 #: Variables to list as derived even though no play sets them: a role or the command line sets them for one run.
 PER_RUN = {"docker_engine_reached", "drill_zone", "evidence_fault", "evidence_measured", "images_refresh", "upkeep_succeeded"}
+PER_RUN |= {"network_ssh_timeout_seconds"}
 Options = dict[str, dict[str, Any]]
 
 
@@ -121,6 +131,12 @@ def role_options(role: Path, overrides: dict[str, Any], production: dict[str, An
     return options
 
 
+def output_rows(root: Path) -> Iterator[str]:
+    for file in sorted(root.glob("roles/*/meta/outputs.yml")):
+        for name, output in yaml.safe_load(file.read_text()).items():
+            yield f"| `{name}` | {file.parents[1].name} | `{output['from']}` | {cell(output['description'])} |\n"
+
+
 def generate(root: Path) -> str:
     """Return the page. Raises KeyError if a main setting no longer exists."""
     groups = {file.stem: yaml.safe_load(file.read_text()) for file in sorted(root.glob("playbooks/group_vars/*.yml"))}
@@ -141,7 +157,7 @@ def generate(root: Path) -> str:
         other_part += table(heading, other)
         derived_part += table(heading, derived, default_column=False)
     main_part = "".join(table(heading, {name: main[name] for name in names.split()}) for heading, names in MAIN.items())
-    return f"{INTRODUCTION}\n## Main settings\n{main_part}{other_part}{derived_part}"
+    return f"{INTRODUCTION}\n## Main settings\n{main_part}{other_part}{derived_part}{OUTPUTS}{''.join(output_rows(root))}"
 
 
 if __name__ == "__main__":

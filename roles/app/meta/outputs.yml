@@ -1,0 +1,2 @@
+app_host_version: {from: version, description: The version and settings that are deployed on this host (`given`) and that its variables define (`wanted`).}
+app_joined_nodes: {from: join, description: The nodes that were empty or recovering and have now joined.}

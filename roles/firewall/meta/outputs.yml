@@ -1,0 +1,1 @@
+firewall_isolated_at: {from: isolate, description: "When the isolation began, in UTC."}

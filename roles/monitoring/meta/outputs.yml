@@ -1,0 +1,1 @@
+monitoring_checklist: {from: verify, description: This monitor's checklist `items`.}

@@ -1,0 +1,1 @@
+restore_sources: {from: find, description: The backup that each node will be restored from.}
