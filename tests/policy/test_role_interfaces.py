@@ -12,7 +12,7 @@ from conftest import Break, rule_tests
 from role_sources import load, role_tasks, roles, specs, strings, tasks, templates
 
 #: A use of hostvars, and the variable that is read from it, if the expression names one.
-HOSTVARS = re.compile(r"\bhostvars\b(?:(?:,\s*\[?|\)\s*\|\s*\w+\((?:attribute=)?)'(\w+))?")
+HOSTVARS = re.compile(r"\bhostvars\b(?:(?:,\s*\[?|\)\s*\|\s*(?:\w+attr\(|map\(attribute=))'(\w+))?")
 #: What roles may read from other hosts besides their own variables, outputs and connection settings. "" is an unnamed variable.
 OTHER_HOSTS_VARIABLES = {
     ("evidence", "app_api_tokens"),  # the check for a stale checkout compares the tokens of all hosts
