@@ -14,7 +14,6 @@
     group: root
     mode: "0600"
     validate: nft --check --file %s
-  register: __firewall_candidate
   when: not (ansible_check_mode and __firewall_packages is changed)
 
 - name: Install the firewall's systemd unit

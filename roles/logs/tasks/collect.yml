@@ -29,7 +29,6 @@
     state: present
     install_recommends: false
     lock_timeout: 900
-  register: __logs_search
 
 - name: Create lnav's format directory
   ansible.builtin.file:

@@ -2,5 +2,4 @@
 - name: Activate the region at the new epoch
   holdfast_command:
     argv: "{{ __region_promote }}"
-  register: __region_promoted
   run_once: true
