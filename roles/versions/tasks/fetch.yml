@@ -1,7 +1,7 @@
 # Pulls the target version's images before any running container is touched.
 - name: Read which images are present
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ item | quote }}
-  loop: "{{ __versions_to.images.values() }}"
+  loop: "{{ versions_target.images.values() }}"
   register: __versions_images
   changed_when: false
   failed_when: false  # 1: it is missing
@@ -27,7 +27,7 @@
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
 
 - name: Tag the current and target images
-  ansible.builtin.import_tasks: keep.yml
+  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}
 
 - name: Check the pulled image
   ansible.builtin.include_role: {name: app, tasks_from: compatible}
