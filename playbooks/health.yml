@@ -38,26 +38,12 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     health_any: "{{ hostvars[groups.zones | first] }}"
     health_page_file: "{{ health_any.evidence_directory }}/health.html"
-    health_told: >-
-      {%- set told = {} -%}
-      {%- for name in groups.zones -%}
-      {%- set said = hostvars[name].health_seen.stdout | default('', true) -%}
-      {%- set _ = told.update({name: said | from_json if said is match('{') else none}) -%}
-      {%- endfor -%}
-      {{ told }}
+    health_results: "{{ groups.zones | map('extract', hostvars) | map(attribute='health_seen', default={}) }}"
     health_regions: "{{ groups.zones | map('extract', hostvars, 'region') }}"
     health_addresses: "{{ groups.zones | map('extract', hostvars, 'address') + groups.zones | map('extract', hostvars, 'public_address') }}"
-    health_errors: >-
-      {%- set errors = {} -%}
-      {%- for name in groups.zones -%}
-      {%- set result = hostvars[name].health_seen | default({}) -%}
-      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true)
-                                       or result.msg | default('SSH timed out')}) -%}
-      {%- endfor -%}
-      {{ errors }}
     health_input:
-      hosts: "{{ health_told }}"
-      errors: "{{ health_errors }}"
+      hosts: "{{ dict(groups.zones | zip(health_results | map('stdout_json'))) }}"
+      errors: "{{ dict(groups.zones | zip(health_results | map('error_text', 'SSH timed out'))) }}"
       regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 3)) }}"
       monitors: "{{ health_any.health_monitors }}"
       ignored: "{{ health_ignored | default([]) }}"  # set by holdfast-deploy upkeep
@@ -86,7 +72,7 @@
         that: health_report.rc | default(1) in [0, 3, 4]
         fail_msg: >-
           Cannot merge the hosts' reports on the control machine:
-          {{ health_report.stderr | default('', true) or health_report.module_stderr | default('', true) or health_report.msg | default('no output') }}
+          {{ health_report | error_text('no output') }}
           Ask a host directly: ssh {{ groups.zones | first }} sudo holdfast health
         quiet: true
 

@@ -52,9 +52,9 @@ def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
 
 def test_the_redis_error_for_a_rejected_replication_password_is_shown(tmp_path, node):
     listed = tasks("roles/redis_node/tasks/users.yml", "Set the replication password")
-    given = {"port": redis_tasks.port_of(node), "redis_node_nodes": [{"name": "db_g1"}, {"name": "off"}]}
-    given |= {"redis_node_replica_password": "{{ lookup('env', 'NEW') }}", "__redis_node_live": {"results": [{"rc": 0}, {"rc": 1}]}}
+    given = {"port": redis_tasks.port_of(node), "redis_node_replica_password": "{{ lookup('env', 'NEW') }}"}
     given |= {
+        "__redis_node_observed": {"nodes": [{"name": "db_g1", "running": True}, {"name": "off", "running": False}]},
         "__redis_node_users": {"results": [{"stat": {"checksum": "a"}}] * 2},
         "__redis_node_users_loaded": {"results": [{"stdout": ""}] * 2},
     }

@@ -93,6 +93,5 @@ def run(
             (place / each).mkdir(exist_ok=True)
             write_program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
     write_program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
-    return run_play(
-        place, {"any_errors_fatal": True, "vars": variables, "tasks": tasks}, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}"
-    )
+    play = {"any_errors_fatal": True, "roles": ["_common"], "vars": variables, "tasks": tasks}
+    return run_play(place, play, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}")

@@ -71,4 +71,24 @@ def upkeep_replacement(
     }
 
 
-FILTERS = {"upkeep_replacement": upkeep_replacement}
+def replacement_steps(plan: dict[str, Any], address: str, only_here: list[str]) -> list[str]:
+    """The plan as lines for the confirmation prompt. ``only_here`` describes the data that no other host has."""
+    host, nodes, steps = plan["host"], ", ".join(plan["nodes"]), []
+    if plan["lives"] and nodes:
+        steps.append(f"{host} is still the old machine, and running: drain its app instances, its edge and {nodes}, then stop")
+    elif plan["lives"]:
+        steps.append(
+            f"{host} is still the old machine, and running: it is left unchanged; power it off and put the empty host in its place"
+        )
+    else:
+        if plan["before"]:
+            steps.append(f"take the old {host} out of service, if it still runs at {plan['before']}")
+        steps.append(f"deploy {host} on the empty host at {address} and update the other hosts")
+    if plan["votes"]:
+        others = ", ".join(node["name"] for node in plan["others"])
+        steps.append(f"until {nodes} votes again, {others} serve without it; if one more fails, CP mode may lose quorum")
+    loss = "lost with the old machine unless you copy it first" if plan["lives"] else "gone with the old machine"
+    return steps + [f"{loss}: {data}" for data in only_here]
+
+
+FILTERS = {"upkeep_replacement": upkeep_replacement, "replacement_steps": replacement_steps}

@@ -46,4 +46,15 @@ def redis_series(output: str) -> str:
     return "".join(re.findall(r"(?m)^deb\tredis-server\t(?:\d+:)?(\d+\.\d+)", output))
 
 
-FILTERS = {"images_to_inspect": images_to_inspect, "image_updates": image_updates, "redis_series": redis_series}
+def rolled_back_sources(hashes: Mapping[str, str], locked: Lock, left: Versions) -> dict[str, Mapping[str, Any]]:
+    """Returns {name: version} for the images whose current sources differ from the locked ones and belong to a rolled-back version."""
+    changed = {name: digest for name, digest in hashes.items() if name in locked and locked.get("sources", {}).get(name) != digest}
+    return {name: version for version in left for name, digest in version["sources"].items() if changed.get(name) == digest}
+
+
+FILTERS = {
+    "images_to_inspect": images_to_inspect,
+    "image_updates": image_updates,
+    "redis_series": redis_series,
+    "rolled_back_sources": rolled_back_sources,
+}

@@ -19,14 +19,10 @@
 
 - name: Assert that each instance is ready
   ansible.builtin.assert:
-    that: __app_not_ready | length == 0
-    fail_msg: "Readiness check failed on {{ inventory_hostname }}: {{ __app_not_ready | join('; ') }}."
+    that: __app_ready.results | map(attribute='stdout', default='') | reject('search', __app_ready_pattern) | length == 0
+    fail_msg: >-
+      Readiness check failed on {{ inventory_hostname }}.
+      {% for result in __app_ready.results if result.stdout | default('') is not search(__app_ready_pattern) -%}
+      {{ result.item }} is running but not ready and returned: {{ result.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) }}.
+      {% endfor %}
     quiet: true
-  vars:
-    __app_not_ready: >-
-      {%- set silent = [] -%}
-      {%- for one in __app_ready.results if one.stdout | default('') is not search(__app_ready_pattern) -%}
-      {%- set answer = one.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) -%}
-      {%- set _ = silent.append(one.item ~ ' is running but not ready and returned: ' ~ answer) -%}
-      {%- endfor -%}
-      {{ silent }}

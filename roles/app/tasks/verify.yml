@@ -37,15 +37,7 @@
     quiet: true
   vars:
     __app_faults: >-
-      {%- set faults = [] -%}
-      {%- for name in __app_services -%}
-      {%- set seen = __app_containers.stdout_lines | select('match', name ~ ' ') | first | default('') -%}
-      {%- if seen is not match(name ~ ' ' ~ app_host_version.wanted.version ~ ' Up .*[(]healthy[)]') -%}
-      {%- set _ = faults.append(name ~ ' is not a healthy container of version ' ~ app_host_version.wanted.version ~ ': ' ~ (seen or 'not found')) -%}
-      {%- endif -%}
-      {%- endfor -%}
-      {%- for line in __app_errors.stdout_lines -%}{%- set _ = faults.append('error logged by ' ~ line) -%}{%- endfor -%}
-      {%- for one in __app_counted.results if one.stdout is not search('app_requests_total[{]') -%}
-      {%- set _ = faults.append(one.item ~ ' has no metric app_requests_total') -%}
-      {%- endfor -%}
-      {{ faults }}
+      {{ __app_containers.stdout_lines | instance_problems(__app_services, app_host_version.wanted.version)
+         + __app_errors.stdout_lines | map('regex_replace', '^', 'error logged by ')
+         + __app_counted.results | rejectattr('stdout', 'search', 'app_requests_total[{]') | map(attribute='item')
+           | map('regex_replace', '$', ' has no metric app_requests_total') }}

@@ -6,12 +6,7 @@ __app_services: >-
 __app_agent: "{{ ['failover'] if app_witness else [] }}"
 
 # Batches of containers that can be replaced together: one instance per mode, while the mode's other instances serve.
-__app_steps: >-
-  {%- set steps = [] -%}
-  {%- for number in range(1, app_replicas | int + 1) -%}
-  {%- set _ = steps.append(['app_cp_' ~ number, 'app_ap_' ~ number] + (__app_replicators + __app_agent if loop.last else [])) -%}
-  {%- endfor -%}
-  {{ steps }}
+__app_steps: "{{ app_replicas | int | rollout_batches(__app_replicators + __app_agent) }}"
 
 # One replicator per local node. The first has no suffix.
 __app_replicators: "{{ ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list }}"

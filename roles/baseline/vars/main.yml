@@ -7,16 +7,7 @@ __baseline_kernel: "{{ {'net.ipv4.ip_nonlocal_bind': 1, 'net.ipv6.ip_nonlocal_bi
 # Omits the IPv6 settings if the kernel has no IPv6.
 __baseline_kernel_wanted: >-
   {{ __baseline_kernel | dict2items | rejectattr('key', 'match', 'net.ipv6.' if 'net.ipv6.' not in __baseline_kernel_current.stdout else '^$') | items2dict }}
-__baseline_kernel_wrong: >-
-  {%- set wrong = [] -%}
-  {%- for name, value in __baseline_kernel_wanted.items() -%}
-  {%- set found = __baseline_kernel_current.stdout_lines | select('match', name | regex_escape | replace('\\*', '[^.]+') ~ ' = ') -%}
-  {%- set values = found | map('regex_replace', '^.* = ', '') | map('split') | unique -%}
-  {%- if values != [value | string | split] -%}
-  {%- set _ = wrong.append(name) -%}
-  {%- endif -%}
-  {%- endfor -%}
-  {{ wrong }}
+__baseline_kernel_wrong: "{{ __baseline_kernel_wanted | sysctl_drift(__baseline_kernel_current.stdout_lines) }}"
 __baseline_max_slew_ppm: 10000
 # The prefix that comments out the pool line in chrony.conf.
 __baseline_disabled_prefix: "#Holdfast uses baseline_ntp_servers: "

@@ -34,29 +34,11 @@ __dns_failover_wrong_edges: >-
 __dns_failover_addresses: >-
   {{ (__dns_failover_edges | map(attribute='address') | list)
      + (__dns_failover_edges | map(attribute='address6', default='') | select | list) }}
-# List numeric zone names both as strings and as integers, because YAML may give either type.
-__dns_failover_zones_left_out: >-
-  {{ dns_failover_left_out | map('string') | list + dns_failover_left_out | select('match', '^[0-9]+$') | map('int') | list }}
 
 # {region: addresses} for rfc2136, which has no health checks: all edges except those in dns_failover_left_out.
-__dns_failover_answered: >-
-  {%- set answered = {} -%}
-  {%- for region, edges in dns_failover_regions.items() -%}
-  {%- set kept = edges | rejectattr('zone', 'in', __dns_failover_zones_left_out) | list -%}
-  {%- set addresses = (kept | map(attribute='address') | list) + (kept | map(attribute='address6', default='') | select | list) -%}
-  {%- set _ = answered.update({region: addresses}) -%}
-  {%- endfor -%}
-  {{ answered }}
+__dns_failover_answered: "{{ dns_failover_regions | dns_addresses(dns_failover_left_out) }}"
 # The health check targets: address, expected zone, and the name that the certificate must cover.
-__dns_failover_watched: >-
-  {%- set watched = [] -%}
-  {%- for edge in __dns_failover_edges -%}
-  {%- for address in [edge.address] + ([edge.address6] if edge.address6 is defined else []) -%}
-  {%- set via = {'via': dns_failover_routes[address]} if address in dns_failover_routes else {} -%}
-  {%- set _ = watched.append({'address': address, 'zone': edge.zone | string, 'host': edge.host | default(address)} | combine(via)) -%}
-  {%- endfor -%}
-  {%- endfor -%}
-  {{ watched }}
+__dns_failover_watched: "{{ __dns_failover_edges | dns_check_targets(dns_failover_routes) }}"
 __dns_failover_other_servers: >-
   {{ dns_failover_name_servers | map(attribute='address') | dns_failover_routed(dns_failover_routes) | reject('equalto', dns_failover_bind_address) | list }}
 # The name server with the highest epoch, and all servers at that epoch.

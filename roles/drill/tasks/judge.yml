@@ -13,12 +13,7 @@
     __drill_judged_against: >-
       {{ (drill_changed or drill_zones | map(attribute='zone')) | map('regex_replace', '^', '--changed=') | list
          + ['--before=' ~ drill_directory ~ '/before.jsonl'] }}
-    __drill_targets: >-
-      {%- set targets = [] -%}
-      {%- for one in drill_zones -%}
-      {%- set _ = targets.extend(['--target', one.zone ~ '/cp=' ~ one.cp, '--target', one.zone ~ '/ap=' ~ one.ap]) -%}
-      {%- endfor -%}
-      {{ targets }}
+    __drill_targets: "{{ drill_zones | probe_targets }}"
   register: __drill_judging
   changed_when: false
   failed_when: __drill_judging.rc not in [0, 3, 4]

@@ -8,13 +8,7 @@ __firewall_hash: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | hash('
 __firewall_wrong_networks: >-
   {{ (firewall_admin_networks + firewall_openings | map(attribute='from') | flatten | reject('in', ['any', 'containers']))
      | reject('match', __firewall_network) | unique }}
-__firewall_wrong_openings: >-
-  {%- set wrong = [] -%}
-  {%- for o in firewall_openings
-      if not o.ports or o.ports | map('int') | min < 1 or o.ports | map('int') | max > 65535 or not o.from -%}
-  {%- set _ = wrong.append(o.name) -%}
-  {%- endfor -%}
-  {{ wrong }}
+__firewall_wrong_openings: "{{ firewall_openings | invalid_openings }}"
 # SSH_CONNECTION is "client port server port". Without a TCP connection (sshd -i) it says UNKNOWN, and the inventory is all there is to go by.
 __firewall_reached_port: >-
   {{ (__firewall_connection.stdout.split() | last if __firewall_connection.stdout | default('') is match('(?!UNKNOWN).')

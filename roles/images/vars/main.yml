@@ -13,15 +13,7 @@ __images_scanner_arguments:
 __images_header: "# Which image each service runs, by digest. Written by playbooks/images.yml.\n"
 
 # Images whose current sources belong to a rolled-back version. They are not rebuilt, so that the rollback stays in effect.
-__images_rolled_back: >-
-  {%- set left = {} -%}
-  {%- for one in images_left -%}
-  {%- for name, hash in one.sources.items() if name in images_locked and __images_hashes[name] | default('') == hash
-      and images_locked.sources[name] | default('') != hash -%}
-  {%- set _ = left.update({name: one}) -%}
-  {%- endfor -%}
-  {%- endfor -%}
-  {{ left }}
+__images_rolled_back: "{{ __images_hashes | rolled_back_sources(images_locked, images_left) }}"
 
 # Images that are in the registry and were built from the current sources.
 __images_up_to_date: >-

@@ -21,11 +21,4 @@
 
 - name: Show the leftovers
   ansible.builtin.debug:
-    msg: "{{ __leftovers_lines or ['nothing'] }}"
-  vars:
-    __leftovers_lines: >-
-      {%- set lines = [] -%}
-      {%- for one in __leftovers_found.leftovers -%}
-      {%- set _ = lines.append(inventory_hostname ~ ' ' ~ one.name ~ ': ' ~ one.what ~ ', ' ~ (one.bytes | human_readable) ~ ', ' ~ one.days ~ ' days old') -%}
-      {%- endfor -%}
-      {{ lines }}
+    msg: "{{ __leftovers_found.leftovers | leftover_lines(inventory_hostname) or ['nothing'] }}"

@@ -1,15 +1,6 @@
 __network_hosts: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__network_host'))) }}"
 # [address, port (0: ssh's default), Ansible's ssh options] for each of network_ssh_hosts.
-__network_ssh_routes: >-
-  {%- set ways = [] -%}
-  {%- for host in network_ssh_hosts | map('extract', hostvars) -%}
-  {%- set given = [host.ansible_ssh_args | default(__network_ssh_options[0]),
-                   host.ansible_ssh_common_args | default(__network_ssh_options[1]),
-                   host.ansible_ssh_extra_args | default(__network_ssh_options[2]),
-                   '-l ' ~ host.ansible_user | quote if host.ansible_user | default('') else ''] -%}
-  {%- set _ = ways.append([host.ansible_host | default(host.inventory_hostname), host.ansible_port | default(0), given | select | join(' ')]) -%}
-  {%- endfor -%}
-  {{ ways }}
+__network_ssh_routes: "{{ network_ssh_hosts | map('extract', hostvars) | map('ssh_route', __network_ssh_options) }}"
 __network_ssh_options: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true) }}
 # For host_key.yml: why SSH fails, and the fix. "Permission denied" is not a fault, because no key was offered.

@@ -23,19 +23,19 @@
     argv:
       - docker
       - exec
-      - "{{ item.node }}"
+      - "{{ item.1.name }}"
       - sh
       - -c
       - "{{ __redis_node_follow }}"
       - follow
-      - "{{ __redis_node_namesakes[item.node].address }}"
-      - "{{ __redis_node_namesakes[item.node].port }}"
+      - "{{ __redis_node_namesakes[item.1.name].address }}"
+      - "{{ __redis_node_namesakes[item.1.name].port }}"
       - "{{ redis_node_sync_timeout_seconds | int }}"
   loop: "{{ __redis_node_play_nodes }}"
   loop_control:
-    label: "{{ item.host }}: {{ item.node }}"
+    label: "{{ item.0.key }}: {{ item.1.name }}"
     break_when: __redis_node_followed is failed
   register: __redis_node_followed
-  delegate_to: "{{ item.host }}"
+  delegate_to: "{{ item.0.key }}"
   run_once: true
   changed_when: true

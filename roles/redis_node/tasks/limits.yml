@@ -1,17 +1,13 @@
 # Applies maxmemory and the containers' resource limits without a restart.
 - name: Read maxmemory
-  ansible.builtin.command: docker exec {{ item.name }} redis-cli -e --raw config get maxmemory
-  loop: "{{ redis_node_nodes }}"
-  loop_control:
-    label: "{{ item.name }}"
-  register: __redis_node_maxmemory
-  changed_when: false
+  redis_node_facts:
+    names: "{{ redis_node_nodes | map(attribute='name') }}"
+    require_running: true
+  register: __redis_node_started
 
 - name: Set maxmemory
-  ansible.builtin.command: docker exec {{ item.item.name }} redis-cli -e config set maxmemory {{ __redis_node_data_bytes }}
-  loop: "{{ __redis_node_maxmemory.results | rejectattr('stdout_lines.1', 'eq', __redis_node_data_bytes | string) }}"
-  loop_control:
-    label: "{{ item.item.name }}"
+  ansible.builtin.command: docker exec {{ item }} redis-cli -e config set maxmemory {{ __redis_node_data_bytes }}
+  loop: "{{ __redis_node_started.nodes | rejectattr('maxmemory', 'eq', __redis_node_data_bytes | int) | map(attribute='name') }}"
   changed_when: true
 
 - name: Read the containers' resource limits

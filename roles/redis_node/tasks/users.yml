@@ -34,14 +34,12 @@
 # retries with the new password, in case an earlier run was interrupted in between.
 - name: Reload the ACLs on running nodes
   ansible.builtin.command:
-    argv: [docker, exec, "{{ item.0.name }}", sh, -c, "{{ __redis_node_load_users }}"]
-  loop: "{{ redis_node_nodes | zip(__redis_node_live.results) }}"
-  loop_control:
-    label: "{{ item.0.name }}"
+    argv: [docker, exec, "{{ item }}", sh, -c, "{{ __redis_node_load_users }}"]
+  loop: "{{ __redis_node_observed.nodes | selectattr('running') | map(attribute='name') }}"
   register: __redis_node_users_given
   changed_when: "'changed' in __redis_node_users_given.stdout_lines"
   failed_when: __redis_node_users_given.rc != 0 and 'WRONGPASS' not in __redis_node_users_given.stdout ~ __redis_node_users_given.stderr
-  when: not ansible_check_mode and item.1.rc == 0
+  when: not ansible_check_mode
 
 - name: Write the operator's password
   ansible.builtin.copy:
@@ -57,10 +55,10 @@
   no_log: true
 
 - name: Reload the ACLs on nodes that accept only the new password
-  ansible.builtin.command: docker exec {{ item.item.0.name }} redis-cli -e acl load
+  ansible.builtin.command: docker exec {{ item.item }} redis-cli -e acl load
   loop: "{{ __redis_node_users_given.results | selectattr('rc', 'defined') | rejectattr('rc', 'eq', 0) }}"
   loop_control:
-    label: "{{ item.item.0.name }}"
+    label: "{{ item.item }}"
   changed_when: true
 
 # Applies to the next connection; an established link stays up. -x reads stdin, because arguments are visible and would be split.
@@ -69,14 +67,14 @@
     cmd: docker exec --interactive {{ item.0.name }} redis-cli -x config set masterauth
     stdin: "{{ redis_node_replica_password }}"
     stdin_add_newline: false
-  loop: "{{ redis_node_nodes | zip(__redis_node_users.results, __redis_node_users_loaded.results, __redis_node_live.results) }}"
+  loop: "{{ __redis_node_observed.nodes | zip(__redis_node_users.results, __redis_node_users_loaded.results) }}"
   loop_control:
     label: "{{ item.0.name }}"
   register: __redis_node_masterauth
   changed_when: true
   failed_when: __redis_node_masterauth.stdout is not defined  # the next task checks the reply, which no_log would hide
   no_log: true
-  when: not ansible_check_mode and item.3.rc == 0 and item.1.stat.checksum != item.2.stdout
+  when: not ansible_check_mode and item.0.running and item.1.stat.checksum != item.2.stdout
 
 - name: Report a node that rejected the replication password
   ansible.builtin.fail:

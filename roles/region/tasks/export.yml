@@ -32,13 +32,13 @@
   ansible.builtin.assert:
     that: __region_lost | int == 0 or region_replay in ['safe', 'none']
     fail_msg: >-
-      {{ region }} has {{ __region_lost }} writes that never reached {{ region_other }} ({{ __region_kinds }}). They are saved in {{ region_export_file }}, and
-      nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since) or -e replay=none.
+      {{ region }} has {{ __region_lost }} writes that never reached {{ region_other }}
+      ({% for kind, counts in __region_counts | groupby('key') %}{{ counts | sum('value') }} {{ kind }}{{ '' if loop.last else ', ' }}{% endfor %}).
+      They are saved in {{ region_export_file }}, and nothing was overwritten.
+      Review them, then run again with -e replay=safe (write back those whose keys have not changed since) or -e replay=none.
     quiet: true
   vars:
     # Writes made by drills are not counted, because the operator need not decide whether to replay them.
     __region_found: "{{ (__region_compared.stdout_lines | default(['{}']) | last | from_json).found | default({}) }}"
     __region_counts: "{{ __region_found.values() | map('dict2items') | flatten | selectattr('key', 'in', ['safe', 'conflict', 'undone']) | list }}"
     __region_lost: "{{ __region_counts | map(attribute='value') | sum }}"
-    __region_kinds: >-
-      {% for kind, counts in __region_counts | groupby('key') %}{{ counts | sum('value') }} {{ kind }}{{ '' if loop.last else ', ' }}{% endfor %}

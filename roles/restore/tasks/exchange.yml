@@ -38,26 +38,23 @@
 
 # A node without a guard (nothing was restored) does not vote either.
 - name: Read the nodes' guard state
-  ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
-  loop: "{{ __restore_exchanged }}"
+  redis_node_facts:
+    names: "{{ [] if ansible_check_mode else __restore_exchanged }}"
+    require_running: true
   register: __restore_states
-  changed_when: false
-  when: not ansible_check_mode
 
 - name: Stop a node that would vote
-  ansible.builtin.command: docker stop {{ item.item }}
-  loop: "{{ __restore_states.results | rejectattr('skipped', 'defined') | rejectattr('stdout', 'in', ['recovering', '']) }}"
-  loop_control:
-    label: "{{ item.item }}"
+  ansible.builtin.command: docker stop {{ item }}
+  loop: "{{ __restore_states.nodes | rejectattr('state', 'in', ['recovering', '']) | map(attribute='name') }}"
   changed_when: true
 
 - name: Check that no node votes before it is repaired
   ansible.builtin.assert:
     that: __restore_voting | length == 0
     fail_msg: >-
-      {{ __restore_voting | map(attribute='item') | join(', ') }} started as {{ __restore_voting | map(attribute='stdout') | join(', ') }} instead of recovering
+      {% for node in __restore_voting %}{{ node.name }} started as {{ node.state or node.error }}{{ '' if loop.last else ', ' }}{% endfor %} instead of recovering
       and was stopped: it has lost writes and must not vote. Its previous data is saved in {{ restore_data_directory }} as <node>.before-{{ restore_run }}. For
       a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
     quiet: true
   vars:
-    __restore_voting: "{{ __restore_states.results | rejectattr('skipped', 'defined') | rejectattr('stdout', 'in', ['recovering', '']) }}"
+    __restore_voting: "{{ __restore_states.nodes | rejectattr('state', 'in', ['recovering', '']) }}"

@@ -34,14 +34,17 @@
         done
         return 1
       }
-      {% for peer in restore_peers %}
-      peer_{{ loop.index }}=$(count -h {{ peer.address | quote }} -p {{ peer.port }}) || peer_{{ loop.index }}=0
-      {% endfor %}
+      most=0 report=
+      set -- {{ restore_peers | map(attribute='name') | zip(restore_peers | map(attribute='address'), restore_peers | map(attribute='port'))
+                | flatten | map('quote') | join(' ') }}
+      while [ $# -gt 0 ]; do
+        keys=$(count -h "$2" -p "$3") || keys=0
+        most=$((keys > most ? keys : most)) report+=" $1: $keys"
+        shift 3
+      done
       mine=$(count)
-      echo "{{ item }}: $mine keys; {% for peer in restore_peers %}{{ peer.name }}: $peer_{{ loop.index }} {% endfor %}"
-      {% for peer in restore_peers %}
-      test "$mine" -ge "$peer_{{ loop.index }}"
-      {% endfor %}
+      echo "{{ item }}: $mine keys;$report"
+      test "$mine" -ge "$most"
     executable: /bin/bash
   loop: "{{ restore_nodes }}"
   register: __restore_counts

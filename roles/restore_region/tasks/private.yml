@@ -6,12 +6,9 @@
   changed_when: false
 
 - name: Read the nodes' memory usage
-  ansible.builtin.command: docker exec {{ item }} redis-cli --raw info memory
-  loop: "{{ restore_region_private_nodes }}"
+  redis_node_facts:
+    names: "{{ restore_region_private_nodes }}"
   register: __restore_region_memory
-  changed_when: false
-  # 1: the node is stopped, so its memory is free.
-  failed_when: __restore_region_memory.rc not in [0, 1]
 
 - name: Read the available memory
   ansible.builtin.command: grep ^MemAvailable /proc/meminfo
@@ -27,9 +24,7 @@
     quiet: true
   vars:
     __restore_region_free: "{{ (__restore_region_available.stdout | split)[1] | int * 1024 }}"
-    __restore_region_used: >-
-      {{ __restore_region_memory.results | map(attribute='stdout') | map('regex_search', 'used_memory:[0-9]+') | select | map('split', ':')
-         | map('last') | map('int') | sum }}
+    __restore_region_used: "{{ __restore_region_memory.nodes | map(attribute='used_memory') | select | sum }}"  # a stopped node's memory is free
 
 - name: Remove leftovers of an interrupted run
   ansible.builtin.import_tasks: private_stop.yml

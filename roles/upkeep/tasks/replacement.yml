@@ -16,4 +16,4 @@
 
 - name: Describe the plan
   ansible.builtin.set_fact:
-    upkeep_replace_steps: "{{ __upkeep_plan_lines }}"
+    upkeep_replace_steps: "{{ upkeep_replace_plan | replacement_steps(upkeep_addresses[upkeep_host], upkeep_only_here) }}"

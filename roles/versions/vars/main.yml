@@ -3,22 +3,8 @@ __versions_hosts: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('ex
 __versions_all_wanted: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__versions_wanted'))) }}"
 
 __versions_lines: >-
-  {%- set lines = [] -%}
-  {%- for host, behind in ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'versions_outdated_images')) if behind | length > 0 -%}
-  {%- set _ = lines.append(host ~ ' gets ' ~ behind | join(' and ')) -%}
-  {%- endfor -%}
-  {%- if not lines -%}
-  {%- set _ = lines.append('Nothing to do: every host runs ' ~ versions_target.version ~ '.') -%}
-  {%- else -%}
-  {%- set _ = lines.insert(0, 'From ' ~ versions_source.version ~ ' to ' ~ versions_target.version) -%}
-  {%- for name, value in versions_target.settings.all.items() if versions_source.settings.all[name] | default('') != value -%}
-  {%- set _ = lines.append(name ~ ': ' ~ versions_source.settings.all[name] | default('not set') ~ ' becomes ' ~ value) -%}
-  {%- endfor -%}
-  {%- for one in versions_known if one.left is defined and one.version == versions_target.version -%}
-  {%- set _ = lines.append('This version was rolled back at ' ~ one.left.at ~ ': ' ~ one.left.why) -%}
-  {%- endfor -%}
-  {%- endif -%}
-  {{ lines }}
+  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'versions_outdated_images')))
+     | rollout_summary(versions_source, versions_target, versions_known) }}
 
 # versions.lock.yml has the form of an inventory without hosts, so that older releases ignore it.
 __versions_header: |

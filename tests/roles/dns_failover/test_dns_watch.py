@@ -1,14 +1,13 @@
 """The name servers' health checks of the edges, against minimal TLS servers."""
 
 import asyncio
-import json
 import ssl
 import time
 from pathlib import Path
 
 import pytest
 from authority import Authority, pem
-from plays import run_play
+from holdfast_ops.hosts.routes import dns_check_targets
 from role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-watch")
@@ -182,14 +181,9 @@ def test_an_invalid_certificate_fails_the_check(certificate, host, trusted):
     with_edge(certificate, scenario, host, trusted)
 
 
-def test_a_numeric_zone_name_is_supported(certificate, tmp_path):
-    """The role renders the integer `zone: 1`, and the edge reports it as a string."""
-    role = Path(FILE).parents[1]
-    given = {"dns_failover_regions": {"east": [{"zone": 1, "address": "127.0.0.1"}]}}
-    task = {"ansible.builtin.template": {"src": str(role / "templates/watch.json.j2"), "dest": str(tmp_path / "watch.json")}}
-    files = [str(role / f"{place}/main.yml") for place in ("defaults", "vars")]
-    run_play(tmp_path, {"vars": given, "vars_files": files, "tasks": [task]}).check_returncode()
-    [watched] = json.loads((tmp_path / "watch.json").read_text())["edges"]
+def test_a_numeric_zone_name_is_supported(certificate):
+    """The inventory has the integer `zone: 1`, and the edge reports it as a string."""
+    [watched] = dns_check_targets([{"zone": 1, "address": "127.0.0.1"}], {})
 
     async def scenario(edge, target, _server):
         edge.answer = edge.of("1")

@@ -113,7 +113,7 @@ def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
         json.dumps([{"hosts": "operations", "connection": "local", "roles": [s.parts[-3] for s in COMPOSE]}])
     )
     found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}  # normally computed on the host
-    found |= {"images_locked": {name: name for name in DOCKERFILES}, "__redis_node_made": {"db_g1": {"cpus": "1", "memory": "1g"}}}
+    found |= {"images_locked": {name: name for name in DOCKERFILES}, "__redis_node_deployed": {}}
     done = playbook(tmp_path / "render.yml", "-i", inventory, "-e", json.dumps(found))
     assert done.returncode == 0, done.stdout + done.stderr
     services = {name: one for s in COMPOSE for name, one in yaml.safe_load((tmp_path / s.stem).read_text())["services"].items()}

@@ -1,0 +1,103 @@
+#!/usr/bin/python
+"""Reads the state of a host's Redis nodes. The decisions that follow from it are in holdfast_ops.redis_nodes."""
+
+from __future__ import annotations
+
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: redis_node_facts
+short_description: Read the replication role, guard and memory of the host's Redis nodes
+description: Read-only. Also works before Docker is installed. A node that hangs fails the task, because it may still be serving.
+options:
+  names: {type: list, elements: str, required: true, description: The nodes.}
+  require_running: {type: bool, default: false, description: Fail if a node is stopped or missing.}
+  directory: {type: path, default: /etc/holdfast/redis, description: The parent of the nodes' configuration directories.}
+author: Holdfast
+"""
+RETURN = """
+nodes:
+  type: list
+  returned: success
+  description: One entry per name, in the same order. A value that could not be read is null.
+  contains:
+    name: {type: str, description: The node.}
+    running: {type: bool, description: "Whether Redis replied, even with an error such as LOADING or NOAUTH."}
+    role: {type: str, description: "The live replication role: primary or replica."}
+    recorded_role: {type: str, description: The role for the next start. Null if the node has never run on this host.}
+    primary: {type: str, description: "A replica's primary, as ADDRESS:PORT."}
+    state: {type: str, description: The guard's state. Empty if the node has no guard.}
+    region: {type: str, description: The guard's region.}
+    region_epoch: {type: int, description: The guard's region epoch.}
+    maxmemory: {type: int, description: In bytes.}
+    used_memory: {type: int, description: In bytes.}
+    error: {type: str, description: Why the guard could not be read. Empty otherwise.}
+"""
+TIMEOUT_SECONDS = 60
+
+
+def redis_cli(name: str, *command: str) -> tuple[bool, str]:
+    """Returns whether Redis replied, and the reply or the reason. Without -e, redis-cli exits with 0 after an error reply."""
+    argv = ["docker", "exec", name, "redis-cli", "--raw", *command]
+    try:
+        done = subprocess.run(argv, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+    except FileNotFoundError:
+        return False, "Docker is not installed"
+    if done.returncode not in (0, 1):
+        raise OSError(f"docker exec {name} exited with {done.returncode}: {(done.stdout + done.stderr).strip()}")
+    return (True, done.stdout) if done.returncode == 0 else (False, done.stderr)
+
+
+def number(text: str | None) -> int | None:
+    return int(text) if text and text.isdecimal() else None
+
+
+def node_facts(name: str, directory: str) -> dict[str, Any]:
+    running, reply = redis_cli(name, "hmget", "holdfast:guard", "region_epoch", "region", "state")
+    readable = running and len(reply.splitlines()) == 3
+    epoch, region, state = reply.splitlines() if readable else (None, None, None)
+    lines = redis_cli(name, "info", "replication", "memory")[1].splitlines() if running else []
+    info = dict(line.split(":", 1) for line in lines if ":" in line)
+    record = Path(directory, name, "role")
+    return {
+        "name": name,
+        "running": running,
+        "role": {"master": "primary", "slave": "replica"}.get(info.get("role", "")),
+        "recorded_role": record.read_text(errors="replace").strip() if record.exists() else None,
+        "primary": f"{info['master_host']}:{info['master_port']}" if "master_host" in info else None,
+        "state": state,
+        "region": region,
+        "region_epoch": number(epoch),
+        "maxmemory": number(info.get("maxmemory")),
+        "used_memory": number(info.get("used_memory")),
+        "error": "" if readable else reply.strip(),
+    }
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "names": {"type": "list", "elements": "str", "required": True},
+            "require_running": {"type": "bool", "default": False},
+            "directory": {"type": "path", "default": "/etc/holdfast/redis"},
+        },
+        supports_check_mode=True,
+    )
+    try:
+        with ThreadPoolExecutor() as pool:
+            nodes = list(pool.map(lambda name: node_facts(name, module.params["directory"]), module.params["names"]))
+    except (OSError, subprocess.TimeoutExpired) as error:
+        module.fail_json(msg=f"Cannot read the nodes' state: {error}. Check `docker ps` and the node's `docker logs` on this host.")
+    for node in nodes:
+        if module.params["require_running"] and not node["running"]:
+            module.fail_json(msg=f"{node['name']} is not running: {node['error']}. See `docker logs {node['name']}` on this host.")
+    module.exit_json(changed=False, nodes=nodes)
+
+
+if __name__ == "__main__":
+    main()
