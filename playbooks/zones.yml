@@ -21,8 +21,8 @@
       ansible.builtin.assert:
         that: region_active is defined or ansible_limit is not defined or redis_node_new_nodes | length == 0
         fail_msg: >-
-          {{ redis_node_new_nodes | join(', ') }} has never run on {{ inventory_hostname }}, and no host in this run reports the active region. Rerun without --limit;
-          hosts that are up to date stay unchanged. If no region is active yet, add -e region_active={{ region_active_at_first }}.
+          {{ redis_node_new_nodes | join(', ') }} has never run on {{ inventory_hostname }}, and no host in this run reports the active region. Rerun without
+          --limit; hosts that are up to date stay unchanged. If no region is active yet, add -e region_active={{ region_active_at_first }}.
         quiet: true
 
 - name: Check the inventory's regions against the nodes

@@ -19,6 +19,11 @@ def voting(nodes: Nodes) -> list[str]:
     return [node["name"] for node in nodes if node["state"] in VOTING]
 
 
+def has_voters(report: Mapping[str, Any]) -> bool:
+    """Whether any node of the region votes, according to `holdfast bootstrap --check`."""
+    return any(node["state"] in VOTING for node in report["nodes"].values())
+
+
 def active_regions(nodes: Nodes) -> list[dict[str, Any]]:
     """The active region according to each guard that knows it. A replica has its primary's guard."""
     informed = [node for node in nodes if node["state"] in (*VOTING, RECOVERING) and node["region_epoch"] is not None]
@@ -49,6 +54,7 @@ def rotated_users(store: Mapping[str, Mapping[str, str]]) -> list[dict[str, str]
 FILTERS = {
     "node_roles": roles,
     "nodes_voting": voting,
+    "has_voters": has_voters,
     "nodes_active_regions": active_regions,
     "nodes_unused": unused,
     "moved_primaries": moved_primaries,

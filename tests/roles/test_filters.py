@@ -31,6 +31,8 @@ VALUES = [
     ("rolled_back_sources", [{"app": "bad"}, LOCKED, [LEFT]], {"app": LEFT}),
     ("rolled_back_sources", [{"app": "fixed"}, LOCKED, [LEFT]], {}),
     *(("rolled_back_sources", [{"app": "bad"}, locked, [LEFT]], {}) for locked in ({}, LOCKED | LEFT)),
+    ("has_voters", [{"nodes": {"a": {"state": "blank"}, "b": {"state": "promoted"}}}], True),
+    ("has_voters", [{"nodes": {"member": {"state": "recovering"}}}], False),
     ("rotated_users", [{"retired": {PASSWORD: "1"}, "given": {PASSWORD: "2"}}], [{"name": "replica", "old": "1", "new": "2"}]),
 ]
 

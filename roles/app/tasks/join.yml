@@ -27,8 +27,8 @@
     - name: Assign identities to new nodes
       ansible.builtin.command: holdfast bootstrap
       changed_when: true
-      when: __app_others.stdout is search('"(member|promoted)"') and __app_guards.nodes | selectattr('state', 'eq', '') | length > 0
+      when: __app_others.stdout | from_json | has_voters and __app_guards.nodes | selectattr('state', 'eq', '') | length > 0
 
     - name: Skip the repair if no other node votes
       ansible.builtin.set_fact: {app_joined_nodes: []}
-      when: __app_others.stdout is not search('"(member|promoted)"')
+      when: not __app_others.stdout | from_json | has_voters

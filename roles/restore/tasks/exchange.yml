@@ -52,9 +52,9 @@
   ansible.builtin.assert:
     that: __restore_voting | length == 0
     fail_msg: >-
-      {% for node in __restore_voting %}{{ node.name }} started as {{ node.state or node.error }}{{ '' if loop.last else ', ' }}{% endfor %} instead of recovering
-      and was stopped: it has lost writes and must not vote. Its previous data is saved in {{ restore_data_directory }} as <node>.before-{{ restore_run }}. For
-      a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
+      {% for node in __restore_voting %}{{ node.name }} started as {{ node.state or node.error }}{{ '' if loop.last else ', ' }}{% endfor %} instead of
+      recovering and was stopped: it has lost writes and must not vote. Its previous data is saved in {{ restore_data_directory }} as
+      <node>.before-{{ restore_run }}. For a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
     quiet: true
   vars:
     __restore_voting: "{{ __restore_states.nodes | rejectattr('state', 'in', ['recovering', '']) }}"
