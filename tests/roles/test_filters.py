@@ -41,8 +41,9 @@ def printed(**report):
     return {"stdout": json.dumps(report)}
 
 
-def status(epoch=1, **node):
-    return printed(serving_epoch=epoch, nodes={"db": {"reachable": True, "role": "primary", "state": "member", "confirmed": True} | node})
+def status(epoch=1, peers=("db",), **changes):
+    node = {"reachable": True, "role": "primary", "state": "member", "confirmed": True} | changes
+    return printed(serving_epoch=epoch, peers=dict.fromkeys(peers), nodes={"db": node})
 
 
 STATES = {"db": "votes", "app_cp_1": "ready", "app_ap_1": "runs", "app_replicate": "runs", "app_cp_2": "stopped"}
@@ -51,6 +52,7 @@ OLD, NEW = ({"version": f"v{number}", "settings": {"all": {"same": 1, "app_cpus"
 PLAN = {"host": "a1", "nodes": ["db_g1"], "others": [{"name": "db_g2"}], "lives": False, "before": "OLD", "votes": True}
 #: Filters that return lines of text, with the name that each line must mention.
 LINES = [
+    ("node_problems", [status(peers=[], confirmed=False), ["db"]], []),
     *(("node_problems", [result, ["db"]], []) for result in (status(), status(0, state="fenced"), status(role="replica", link="up"))),
     *(("node_problems", [result, ["db"]], ["db"]) for result in (status(state="recovering"), status(confirmed=False), {"skipped": True})),
     *(("node_problems", [result, ["db"]], ["db"]) for result in (status(reachable=False), status(role="replica", link="down"))),

@@ -9,7 +9,10 @@ from ..results import Result, stdout_json
 
 
 def node_problems(result: Result, names: Sequence[str]) -> list[str]:
-    """The nodes that are not back in service, according to `holdfast region status`. Only an active region's nodes must vote."""
+    """The nodes that are not back in service, according to `holdfast region status`.
+
+    Only an active region's nodes must vote. They need confirmation after a restart only if there is a second region.
+    """
     status = stdout_json(result) or {}
     problems = []
     for name in names:
@@ -19,7 +22,7 @@ def node_problems(result: Result, names: Sequence[str]) -> list[str]:
         elif node["role"] == "replica":
             if node["link"] != "up":
                 problems.append(f"{name} is still syncing from its primary")
-        elif status.get("serving_epoch") and not (node["state"] in VOTING and node["confirmed"]):
+        elif status.get("serving_epoch") and not (node["state"] in VOTING and (not status["peers"] or node["confirmed"])):
             problems.append(f"{name} does not vote yet")
     return problems
 
