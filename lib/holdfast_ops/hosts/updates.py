@@ -1,0 +1,44 @@
+"""The filter `upkeep_chosen`: selects the hosts to update."""
+
+from __future__ import annotations
+
+from typing import Any
+
+#: How many package names the plan shows per host.
+SHOWN_PACKAGES = 4
+
+
+def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
+    packages, parts = todo["packages"], []
+    if packages:
+        more = ", ..." if len(packages) > SHOWN_PACKAGES else ""
+        parts.append(f"install {len(packages)} updates ({', '.join(packages[:SHOWN_PACKAGES])}{more})")
+    if reboot == "true":
+        parts.append("reboot")
+    elif todo["restart"] and reboot != "false":
+        parts.append(f"reboot ({todo['restart']})")
+    elif packages and not reboot:
+        parts.append("reboot if needed")
+    return f"{host}: {'; '.join(parts) or 'return to service after an interrupted run'}"
+
+
+def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any]:
+    """Selects the hosts to update.
+
+    ``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".
+
+    An interrupted run leaves markers on its unfinished hosts. If there are any, only those are selected: one may be out of service, and no
+    other host may be drained until it is back.
+    """
+    begun = [host for host, one in todo.items() if one["begun"]]
+    needs = [host for host, one in todo.items() if one["packages"] or reboot == "true" or (one["restart"] and reboot != "false")]
+    hosts = begun or needs
+    lines = [_line(host, todo[host], reboot) for host in hosts]
+    if hosts:
+        lines.append("one host at a time: each is drained, and back in service before the next")
+    rest = [host for host in todo if host not in hosts]
+    done = f"{', '.join(rest)}: {'not part of the resumed run' if begun else 'nothing to do'}." if rest else ""
+    return {"hosts": hosts, "lines": lines, "there": list(todo), "goes_on": bool(begun), "rest": done}
+
+
+FILTERS = {"upkeep_chosen": upkeep_chosen}

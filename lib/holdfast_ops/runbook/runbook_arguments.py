@@ -1,0 +1,125 @@
+"""Checks and normalizes the -e arguments of a runbook before its first task.
+
+Free text stays literal, common spellings become the one that the runbooks test for, and a mistake that would silently widen the run is
+refused. Everything else given with -e is left as it is, templates included.
+"""
+
+from __future__ import annotations
+
+import datetime
+import re
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from . import extra_vars
+
+SWITCHES = ("drill", "write", "reboot")
+BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
+KEYWORDS = ("by", "face", "fault", "mode", "renew", "replay", "restore_from", "stage")
+LISTS = ("only", "gone")
+#: Arguments whose value is a host, or `<host>/<container>`.
+HOSTS = ("host", "out", "back")
+COMMON = {"reason", "confirm", "take_over_lock"}
+#: Arguments that restrict a run. A runbook that ignored one would do more than the operator asked for.
+RESTRICTING = {"abandon", "by", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
+DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
+SYNONYMS = {"limit": "host", "version": "to"}
+
+#: A function that returns each host's other names (its addresses and zone), by inventory name.
+Aliases = Callable[[], Mapping[str, Sequence[str]]]
+
+
+def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> str:
+    """Why the run must not start, with the fix; empty if it may. `given` holds the -e options as Ansible parsed them."""
+    if (fixed := extra_vars.corrected(command)) != list(command):
+        return f"An -e value has spaces or quotes that Ansible would not read as part of it. Quote it:\n  {shlex.join(fixed)}"
+    if "_raw_params" in given:
+        return f"-e {shlex.quote(str(given['_raw_params']))} is not NAME=VALUE, so Ansible would ignore it. Write, for example, -e to=west."
+    for name in extra_vars.TEXT:
+        if isinstance(given.get(name), bool | float | list | dict | datetime.date):
+            return f"""{name} was read as {given[name]!r}, not as text. Put it in quotes: -e '{{"{name}": "..."}}'"""
+    if len({str(given[name]).strip().lower() for name in ("mode", "face") if given.get(name)}) > 1:
+        return f"-e mode={given['mode']} conflicts with -e face={given['face']}. face is an alias of mode: give only one of them."
+    taken = _documented(runbook)
+    return " ".join(filter(None, (_ignored(name, value, taken, runbook) for name, value in given.items()))) if taken else ""
+
+
+def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
+    """Return replacements for the arguments in `given`: free text as literal strings, and other values in their standard spelling."""
+    changed: dict[str, Any] = {}
+    for name, value in given.items():
+        if name in extra_vars.TEXT:
+            if isinstance(value, str | int | None):
+                changed[name] = _literal("" if value is None else str(value))
+        elif not re.search(r"\{[{%#]", str(value)) and (usual := _usual(name, value, aliases)) != value:
+            changed[name] = usual
+    for name in (*KEYWORDS, *HOSTS):  # if `confirm` repeats one of these arguments, normalize it the same way
+        if name in changed and given[name] == given.get("confirm") not in (given.get("key"), given.get("prefix")):
+            changed["confirm"] = changed[name]
+    if given.get("mode"):  # runbooks and roles read it as `face`
+        changed["face"] = changed.get("mode", given["mode"])
+    return changed
+
+
+def _literal(text: str) -> str:
+    """Copy the string without Ansible's "trusted as template" tag, so that it is never rendered."""
+    return "".join(list(text))
+
+
+def _usual(name: str, value: Any, aliases: Aliases) -> Any:
+    word = str(value).strip().lower()
+    if name in SWITCHES and word in BOOLEANS and not isinstance(value, bool):
+        return str(BOOLEANS[word]).lower()
+    if name in KEYWORDS and isinstance(value, str):
+        return word
+    if name in LISTS and isinstance(value, str | list):
+        items = re.findall(r"[^\s,\[\]'\"]+", word)
+        return ",".join(item.replace("-", "_") if name == "only" else item for item in items)
+    if name in HOSTS and isinstance(value, str):
+        host, slash, container = value.strip().partition("/")
+        return _host(host, aliases()) + slash + container.lower()
+    return value
+
+
+def _host(typed: str, aliases: Mapping[str, Sequence[str]]) -> str:
+    """Resolve a host's name, short name, address or zone to its inventory name.
+
+    If no host or several hosts match, return `typed` unchanged for the runbook to reject.
+    """
+    wanted = typed.lower().removesuffix(".")
+    found = [name for name, others in aliases.items() if wanted in (word.lower() for word in (name, name.partition(".")[0], *others))]
+    return found[0] if len(found) == 1 and typed not in aliases else typed
+
+
+def _documented(runbook: Path) -> set[str]:
+    """The arguments that the runbook's header names; none if it has no header."""
+    header = re.match(r"(?:#.*\n)*", runbook.read_text())
+    names = set(re.findall(r'\b([a-z_]+)(?:=|": )', header[0] if header else ""))
+    if names & {"mode", "face"}:
+        names |= {"mode", "face"}
+    return names | COMMON if names else set()
+
+
+def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
+    """Return an error message if `name` looks like a runbook argument that this runbook would ignore, else an empty string."""
+    if name in taken or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
+        return ""
+    word = name.lower().replace("-", "_")
+    if word in DRY_RUN:
+        return f"-e {name} would be ignored, and the run would be real. For a dry run use --check."
+    if name in RESTRICTING or name not in extra_vars.PLAIN:
+        meant = [known for known in sorted(taken | RESTRICTING) if SYNONYMS.get(word) == known or _one_typo_apart(word, known)]
+        if name not in RESTRICTING and (here := [known for known in meant if known in taken]):
+            return f"{runbook.name} has no argument {name}. Did you mean -e {here[0]}=...?"
+        if meant:
+            return f"{runbook.name} has no argument {name} and would run without it. Its arguments are {', '.join(sorted(taken))}."
+    return ""
+
+
+def _one_typo_apart(one: str, other: str) -> bool:
+    """Whether the words differ by at most one inserted, deleted or replaced letter, or one swap of adjacent letters."""
+    at = next((index for index, (a, b) in enumerate(zip(one, other, strict=False)) if a != b), min(len(one), len(other)))
+    one, other = one[at:], other[at:]
+    return one[1:] in (other, other[1:]) or one == other[1:] or one[1::-1] + one[2:] == other
