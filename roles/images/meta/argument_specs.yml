@@ -31,11 +31,11 @@ argument_specs:
         type: str
         required: true
         description: That user's password.
-      images_lock_file:
+      images_lock_file: &lock_file
         type: path
         required: true
         description: File on the control machine in which the images' digests are recorded.
-      images_locked:
+      images_locked: &locked
         type: dict
         required: true
         description: Current contents of the lock file.
@@ -97,14 +97,8 @@ argument_specs:
   record:
     short_description: Pin other images in the lock file, for a rollback
     options:
-      images_lock_file:
-        type: path
-        required: true
-        description: File on the control machine in which the images' digests are recorded.
-      images_locked:
-        type: dict
-        required: true
-        description: Current contents of the lock file.
+      images_lock_file: *lock_file
+      images_locked: *locked
       images_recorded:
         type: dict
         required: true

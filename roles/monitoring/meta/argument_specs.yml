@@ -166,19 +166,17 @@ argument_specs:
         description: Alert receivers in Alertmanager's own format, named `critical` and `warning`. Put `!unsafe` before a Go template.
   run:
     short_description: Restarts or reloads the daemons whose files have changed, such as the CA, and waits until they are ready
-    options:
+    options: &password_options
       monitoring_password: &password
         type: str
         required: true
         description: The password of monitoring_username.
   test_alert:
     short_description: Sends a test alert through each receiver, and fails unless all of them accept it
-    options:
-      monitoring_password: *password
+    options: *password_options
   verify:
     short_description: Registers this monitor's checklist items as `monitoring_checklist`
-    options:
-      monitoring_password: *password
+    options: *password_options
   silence:
     short_description: Creates a silence. Alerts are still evaluated and displayed, but not sent
     options:

@@ -19,7 +19,7 @@ argument_specs:
         elements: str
         default: "{{ without | default([]) | node_names(region_nodes | default([])) }}"
         description: Permanently lost nodes to leave out of a promotion (-e without=). Writes that only they had are lost.
-      region_nodes:
+      region_nodes: &nodes
         type: list
         elements: dict
         required: true
@@ -52,7 +52,7 @@ argument_specs:
         type: path
         required: true
         description: File on the control machine for unreplicated writes. It contains user data.
-      region_accept_unreached:
+      region_accept_unreached: &accept_unreached
         type: bool
         default: false
         description: Whether the operator has confirmed that unreachable hosts serve no clients.
@@ -77,11 +77,7 @@ argument_specs:
   recorded:
     short_description: Check that the inventory matches the deployed regions
     options:
-      region_nodes:
-        type: list
-        elements: dict
-        required: true
-        description: The region's nodes, each with name and host (its inventory name).
+      region_nodes: *nodes
       region_other_nodes:
         type: list
         elements: dict
@@ -97,10 +93,7 @@ argument_specs:
   reach:
     short_description: Continue the play on the hosts that accept SSH
     options:
-      region_accept_unreached:
-        type: bool
-        default: false
-        description: Whether the operator has confirmed that unreachable hosts serve no clients.
+      region_accept_unreached: *accept_unreached
   differences: &differences
     short_description: Find and explain differences between this region's nodes
     options:

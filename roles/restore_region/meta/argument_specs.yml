@@ -75,71 +75,41 @@ argument_specs:
   keys: *main
   begin:
     short_description: Mark the restore as started
-    options:
+    options: &plan_options
       restore_region_plan:
         type: dict
         required: true
         description: The fact restore_region_planned, set by plan.
   end:
     short_description: Mark the restore as finished
-    options:
-      restore_region_plan:
-        type: dict
-        required: true
-        description: The fact restore_region_planned, set by plan.
+    options: *plan_options
   fenced:
     short_description: Check that every node is fenced, or lift the fence and fail
-    options:
-      restore_region_plan:
-        type: dict
-        required: true
-        description: The fact restore_region_planned, set by plan.
+    options: *plan_options
   adopt:
     short_description: Activate the region at a new epoch, or lift the fence of an abandoned run
-    options:
-      restore_region_plan:
-        type: dict
-        required: true
-        description: The fact restore_region_planned, set by plan.
+    options: *plan_options
   verify:
     short_description: Wait until the standby has the restored data
-    options:
-      restore_region_plan:
-        type: dict
-        required: true
-        description: The fact restore_region_planned, set by plan.
+    options: *plan_options
   preview:
     short_description: Show what the restore would change on each node
-    options:
-      restore_region_private_nodes:
+    options: &private_nodes_options
+      restore_region_private_nodes: &private_nodes
         type: list
         elements: str
         required: true
         description: This host's nodes whose data role restore has staged.
   leave:
     short_description: Remove the staged data and fail, for a rescue block
-    options:
-      restore_region_private_nodes:
-        type: list
-        elements: str
-        required: true
-        description: This host's nodes whose data role restore has staged.
+    options: *private_nodes_options
   remove:
     short_description: Remove the staged data
-    options:
-      restore_region_private_nodes:
-        type: list
-        elements: str
-        required: true
-        description: This host's nodes whose data role restore has staged.
+    options: *private_nodes_options
   extract:
     short_description: Save keys from the staged data on the control machine
     options:
-      restore_region_private_nodes:
-        type: list
-        elements: str
-        required: true
-        description: This host's nodes whose data role restore has staged.
+      restore_region_private_nodes: *private_nodes
       restore_region_extracts:
         type: path
         required: true
