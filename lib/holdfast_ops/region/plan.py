@@ -2,6 +2,14 @@
 
 from __future__ import annotations
 
-from holdfast.region.plan import region_plan, region_serves
+from typing import Any
 
-FILTERS = {"region_plan": region_plan, "region_serves": region_serves}
+from holdfast.region.plan import has_quorum, region_plan, region_serves
+
+
+def region_has_quorum(status: dict[str, Any]) -> bool:
+    """Whether the region that reported ``status`` has a quorum of voting nodes with its own data."""
+    return has_quorum(status["nodes"], status["region"])
+
+
+FILTERS = {"region_has_quorum": region_has_quorum, "region_plan": region_plan, "region_serves": region_serves}

@@ -7,7 +7,8 @@ from typing import Any
 
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
-from holdfast.region.plan import has_quorum
+
+from ..region.plan import region_has_quorum
 
 TIMESTAMP = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z")
 
@@ -41,11 +42,6 @@ def _own_primaries(status: dict[str, Any]) -> list[dict[str, Any]]:
     return [node for node in status["nodes"].values() if node.get("role") == "primary" and node.get("region") == status["region"]]
 
 
-def restore_region_serves(status: dict[str, Any]) -> bool:
-    """Whether the region that reported ``status`` has a quorum of voting nodes with its own data."""
-    return has_quorum(status["nodes"], status["region"])
-
-
 def _is_adopted(node: dict[str, Any], adopt: int) -> bool:
     """Whether the node votes with the restored data. Only ``history`` proves that, because a lifted fence may have the same epoch."""
     return node["state"] in VOTING and int(node["region_epoch"]) == node.get("history") == adopt
@@ -57,7 +53,7 @@ def _is_settled(status: dict[str, Any], adopt: int) -> bool:
     Promoted nodes show only that the command began. If it missed a node, no restored key is readable.
     """
     members = [node for node in _own_primaries(status) if node.get("state") == "member" and int(node["region_epoch"]) == adopt]
-    return restore_region_serves(status) and bool(members)
+    return region_has_quorum(status) and bool(members)
 
 
 def restore_region_plan(
@@ -275,7 +271,6 @@ def _is_lifted(node: dict[str, Any], region: str, epoch: int) -> bool:
 
 FILTERS = {
     "restore_region_unfinished": restore_region_unfinished,
-    "restore_region_serves": restore_region_serves,
     "restore_region_plan": restore_region_plan,
     "restore_region_preview": restore_region_preview,
     "restore_region_examples": restore_region_examples,

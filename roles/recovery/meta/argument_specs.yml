@@ -24,7 +24,7 @@ argument_specs:
         type: list
         elements: dict
         required: true
-        description: The fact recovery_host_state of every host with nodes.
+        description: The output recovery_host_state of every host with nodes.
       recovery_to:
         type: str
         default: newest
@@ -40,7 +40,7 @@ argument_specs:
       recovery_plan: &chosen
         type: dict
         required: true
-        description: The fact recovery_planned.
+        description: The output recovery_planned.
   tools:
     short_description: Install what a restore needs, without starting the service or backups
     options: {}

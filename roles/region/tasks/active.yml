@@ -4,7 +4,7 @@
 
 - name: Record whether this host's region is active
   ansible.builtin.set_fact:
-    region_is_active: "{{ region_status | restore_region_serves }}"
+    region_is_active: "{{ region_status | region_has_quorum }}"
 
 - name: Check that exactly one region is active
   ansible.builtin.assert:

@@ -79,7 +79,7 @@ argument_specs:
       restore_region_plan:
         type: dict
         required: true
-        description: The fact restore_region_planned, set by plan.
+        description: The output restore_region_planned, set by plan.
   end:
     short_description: Mark the restore as finished
     options: *plan_options

@@ -31,7 +31,7 @@
     restore_region_side: "{{ 'restored' if __restore_region_mine else 'standing_by' }}"
     restore_region_active_epoch: "{{ (__restore_region_status.stdout | from_json).serving_epoch }}"
   vars:
-    __restore_region_mine: "{{ (__restore_region_status.stdout | from_json | restore_region_serves) or __restore_region_unfinished | length > 0 }}"
+    __restore_region_mine: "{{ (__restore_region_status.stdout | from_json | region_has_quorum) or __restore_region_unfinished | length > 0 }}"
 
 - name: Check that exactly one region is active
   ansible.builtin.assert:

@@ -173,6 +173,19 @@ def test_the_tfstate_backend_needs_an_image_with_the_tfstate_label(monkeypatch):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("role", ["app", "versions"])
+def test_preflight_refuses_settings_that_were_rolled_back(tmp_path, role):
+    def entry(name):
+        return {"ansible.builtin.include_role": {"name": role if name == "preflight" else "app", "tasks_from": name}}
+
+    current = {"version": "aaaaaaaa-000000", "since": "1", "settings": {"all": {}}}
+    left = {"version": "bbbbbbbb-000000", "left": {"at": "2", "why": "slow"}, "settings": {"all": "{{ app_host_version.wanted.settings }}"}}
+    tasks = [entry("version"), {"ansible.builtin.set_fact": {"versions_known": [left, current]}}, entry("preflight")]
+    code, output = Deployment(tmp_path).run("site", [{"hosts": "a", "tasks": tasks}])
+    assert code == 2 and left["version"] in output, output[-3000:]
+
+
+@pytest.mark.long
 def test_runbooks_neither_add_nor_remove_the_state_backend(tmp_path):
     def preflight(**given):
         plays = yaml.safe_load((ROOT / "runbooks/roll_back.yml").read_text())[:3]

@@ -169,9 +169,9 @@ def test_an_unreachable_standby_needs_accept_unseen() -> None:
 
 
 def test_a_region_is_active_only_if_its_nodes_are_voting_primaries_with_its_own_guards() -> None:
-    assert filters.restore_region_serves(STATUS)
+    assert filters.region_has_quorum(STATUS)
     for state, role, region in (("fenced", "primary", "east"), ("member", "replica", "east"), ("member", "primary", "west")):
-        assert not filters.restore_region_serves(STATUS | {"nodes": {name: node(state, role, region) for name in NODES}})
+        assert not filters.region_has_quorum(STATUS | {"nodes": {name: node(state, role, region) for name in NODES}})
 
 
 def test_the_standby_has_caught_up_when_every_replica_has_the_new_epoch() -> None:

@@ -1,0 +1,20 @@
+"""The entry point `active` accepts exactly one region with a quorum. The regions' status is given."""
+
+import pytest
+from plays import run
+from role_sources import load
+from runs import ROOT
+
+
+def host(region, voters):
+    nodes = {f"db_g{n}": {"role": "primary", "region": region, "state": "member" if n < voters else "fenced"} for n in range(3)}
+    return {"region_status": {"region": region, "nodes": nodes}}
+
+
+@pytest.mark.parametrize(("east", "west", "active"), [(2, 1, ["a", "b"]), (1, 0, []), (3, 2, [])], ids=["one", "none", "split brain"])
+def test_exactly_one_region_must_be_active(tmp_path, east, west, active):
+    _observe, *tasks = load(ROOT / "roles/region/tasks/active.yml")
+    show = {"ansible.builtin.debug": {"msg": "ACTIVE {{ inventory_hostname }}"}, "when": "region_is_active"}
+    hosts = {"a": host("east", east), "b": host("east", east), "d": host("west", west)}
+    code, output = run(tmp_path, {"hosts": "zones", "roles": ["_common"], "tasks": [*tasks, show]}, hosts)
+    assert (code, [name for name in hosts if f"ACTIVE {name}" in output]) == (0 if active else 2, active), output
