@@ -59,9 +59,7 @@ def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedPro
     if not (tmp_path / "group_vars").exists():
         (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     task = {"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}
-    show = {
-        "ansible.builtin.debug": {"msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"}
-    }
+    show = {"ansible.builtin.debug": {"msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"}}
     playbook.write_text(json.dumps([{"hosts": host, "gather_facts": False, "become": True, "tasks": [task, show]}]))
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
     environment = USERS_ENVIRONMENT | {"ANSIBLE_ROLES_PATH": str(ROOT / "roles")}

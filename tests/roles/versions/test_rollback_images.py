@@ -39,5 +39,7 @@ def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, pa
 
 
 def test_dockers_own_error_is_reported(path):
-    done = subprocess.run([ROOT / "roles/docker_engine/files/tag.sh", image("app", "f")], env={"PATH": path}, capture_output=True, text=True)
+    done = subprocess.run(
+        [ROOT / "roles/docker_engine/files/tag.sh", image("app", "f")], env={"PATH": path}, capture_output=True, text=True
+    )
     assert (done.returncode, done.stderr) == (1, "ENOSPC\n")
