@@ -14,9 +14,11 @@ from cluster import TOKENS, Cluster, quote, wait_for
 from werkzeug.test import create_environ, run_wsgi_app
 
 from holdfast import settings
+from holdfast.server import routes
 from holdfast.server.api import create_app
 from holdfast.server.connection import Connection
 from holdfast.server.fast_path import make_handler, simple
+from holdfast.server.openapi import document
 from holdfast.server.operations import Operations
 from holdfast.server.rate_counts import LimitCounts
 from holdfast.server.runtime import Runtime
@@ -67,6 +69,9 @@ TABLE: list[tuple[str, str, dict[str, str], bytes]] = [
     ("OPTIONS", "/read/k", BOSS, b""),
     ("GET", "/write/k", BOSS, b""),
     ("GET", "/readk", BOSS, b""),
+    ("GET", "/v1/kv?prefix=a/b", BOSS, b""),
+    ("GET", "/v1/kv/", BOSS, b""),
+    ("DELETE", "/v1/kv/a//b", BOSS, b""),
 ]
 
 
@@ -203,6 +208,20 @@ def test_both_paths_share_rate_limit_counters(paths: Paths) -> None:
     assert paths.by_wsgi(paths.fallback, "GET", "/openapi.json", SLOW, b"").status == 429
     assert paths.by_wsgi(paths.fallback, "GET", "/read/none", SLOW, b"").status == 429
     assert paths.by_wsgi(paths.flask, "GET", "/openapi.json", SLOW, b"").status == 200, "another app, other counters"
+
+
+def test_a_plain_flask_route_requires_an_admin_token(paths: Paths) -> None:
+    paths.flask.get("/new")(lambda: {"served": True})
+    paths.flask.post("/health", endpoint="shares_a_public_path")(lambda: {"served": True})
+    for method, target in (("GET", "/new"), ("POST", "/health")):
+        statuses = [paths.by_wsgi(paths.flask, method, target, token, b"").status for token in ({}, READER, BOSS)]
+        assert statuses == [401, 403, 200]
+
+
+def test_flask_and_the_openapi_document_have_exactly_the_declared_routes(paths: Paths) -> None:
+    declared = sorted(route.path for route in routes.ALL)
+    assert sorted(re.sub(r"<(\w+)>", r"{\1}", rule.rule) for rule in paths.flask.url_map.iter_rules()) == declared
+    assert set(document("cp", 2, tfstate=True)["paths"]) == {*declared, "/write/{key}/{value}"}
 
 
 def test_a_body_that_was_cut_off_is_not_stored(paths: Paths) -> None:

@@ -10,6 +10,7 @@ import pytest
 from holdfast.cp.service import CpAnswer
 from holdfast.errors import BadValue, Conflict, PreconditionFailed
 from holdfast.server.request import Request
+from holdfast.server.routes import TFSTATE
 from holdfast.server.tfstate import StateRequest
 from holdfast.tfstate.compression import CHUNK_BYTES, Limits, compress, decompress
 from holdfast.tfstate.record import Record
@@ -53,7 +54,8 @@ def test_a_holder_that_loses_its_lock_between_the_check_and_the_write_saves_noth
 
     reads = [CpAnswer(name, (), Record(lock={"ID": name}).encode()) for name in ("holder", "successor")]
     cp = mock.Mock(read=mock.Mock(side_effect=reads), write=write)
-    request = Request("write", True, ["k"], "", {}.get, len(STATE), io.BytesIO(STATE).read, "?ID=holder", None, "POST")
+    body = io.BytesIO(STATE).read
+    request = Request(TFSTATE, "POST", "write", ["k"], "", {}.get, len(STATE), body, "?ID=holder", None)
     state = StateRequest(request, "k", cp, LIMITS, lambda _size: None, lambda _size: True)
     with pytest.raises(Conflict):
         state.commit(state.receive()[1])

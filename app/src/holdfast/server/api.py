@@ -1,8 +1,9 @@
-"""The Flask application: its factory, its routes and its error handlers."""
+"""The Flask application: its factory, the views for routes.py, and its error handlers."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 from wsgiref.types import StartResponse, WSGIEnvironment
 
@@ -16,19 +17,18 @@ from ..errors import BadRequest, Internal, MethodNotAllowed, NotFound, ServiceEr
 from ..keys import raw_segments
 from ..telemetry.logs import LOG
 from ..telemetry.metrics import CONTENT_TYPE
-from . import auth, breakers, readiness, tfstate
+from . import auth, breakers, readiness, routes
 from .openapi import document
-from .operations import Operations, route
+from .operations import Operations
 from .request import Request
 from .responses import Response, failed
 from .runtime import Runtime
 
-#: Endpoints that are authenticated and rate-limited here. The rest are public, or are checked by ``Operations``.
-ADMITTED = ("openapi", "force_breaker")
+View = Callable[..., ResponseReturnValue]
 
 
 class RawPath:
-    """WSGI: route /read, /write and /v1 on the raw target, so that an encoded slash stays in its segment."""
+    """WSGI: match data routes on the raw target, so that an encoded slash stays in its segment."""
 
     def __init__(self, inner: Callable[[WSGIEnvironment, StartResponse], Any]) -> None:
         self._inner = inner
@@ -36,12 +36,8 @@ class RawPath:
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Any:
         raw = environ.get("RAW_URI") or environ.get("REQUEST_URI") or environ.get("PATH_INFO", "/")
         segments = raw_segments(str(raw))
-        if segments[0] in ("read", "write"):
-            environ |= {"PATH_INFO": f"/{segments[0]}", "holdfast.segments": segments}
-        elif segments[:2] == ["v1", "kv"]:
-            environ |= {"PATH_INFO": "/v1/kv/key" if segments[2:] else "/v1/kv", "holdfast.segments": segments}
-        elif segments[:2] == ["v1", "tfstate"]:
-            environ |= {"PATH_INFO": "/v1/tfstate", "holdfast.segments": segments}
+        if route := routes.data_route(segments):
+            environ |= {"PATH_INFO": route.path, "holdfast.segments": segments[len(route.segments) :]}
         return self._inner(environ, start_response)
 
 
@@ -51,13 +47,6 @@ def create_app(runtime: Runtime, operations: Operations) -> Flask:
     app.json.sort_keys = False  # type: ignore[attr-defined]
     app.url_map.merge_slashes = False
     app.config.update(MAX_CONTENT_LENGTH=settings.max_value_bytes, PROPAGATE_EXCEPTIONS=False)
-
-    @app.before_request
-    def admit() -> None:
-        if request.endpoint in ADMITTED:
-            g.token = operations.tokens.identify(request.headers.get("Authorization"))
-            operations.check(g.token, client_address())
-
     app.wsgi_app = RawPath(app.wsgi_app)  # type: ignore[method-assign]
     if settings.trusted_proxy_count:
         app.wsgi_app = ProxyFix(app.wsgi_app, x_for=settings.trusted_proxy_count, x_proto=0)  # type: ignore[method-assign]
@@ -72,48 +61,60 @@ def client_address() -> str:
 
 
 def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> None:
-    options: dict[str, Any] = {"provide_automatic_options": False}
     spec = document(runtime.settings.mode, runtime.settings.data_format, runtime.settings.tfstate)
 
-    @app.get("/health", **options)
+    roles: dict[str, str | None] = {}
+
+    @app.before_request
+    def authenticate() -> None:
+        if request.endpoint is None:  # a 404 or 405 follows
+            return
+        if (role := roles.get(request.endpoint, routes.DEFAULT_ROLE)) is not None:
+            token = operations.tokens.identify(request.headers.get("Authorization"))
+            operations.check(token, client_address())
+            g.token = auth.require(token, role)
+            if role == "admin":
+                auth.require_prefix(g.token, "")  # administration affects every key
+
+    def add(rule: str, methods: list[str], role: str | None, view: View) -> None:
+        endpoint = f"{','.join(methods)} {rule}"
+        roles[endpoint] = role
+        app.add_url_rule(rule, endpoint, view, provide_automatic_options=False, methods=methods)
+
+    def serves(route: routes.ViewRoute) -> Callable[[View], None]:
+        return partial(add, route.path.replace("{", "<").replace("}", ">"), [route.method], route.role)
+
+    for data in routes.DATA:  # ``Operations`` checks their tokens, so that refusals are audited
+        add(data.path, list(data.operations), None, partial(_handle, operations, data))
+
+    @serves(routes.HEALTH)
     def health() -> ResponseReturnValue:
         return _response(readiness.ready(runtime))
 
-    @app.get("/health/live", **options)
+    @serves(routes.LIVE)
     def live() -> ResponseReturnValue:
         return _response(readiness.live(runtime))
 
-    @app.get("/metrics", **options)
+    @serves(routes.METRICS)
     def metrics() -> ResponseReturnValue:
         return FlaskResponse(runtime.metrics.exposition(), content_type=CONTENT_TYPE)
 
-    @app.get("/circuit-breaker", **options)
+    @serves(routes.BREAKERS)
     def circuit_breaker() -> ResponseReturnValue:
         return {"mode": runtime.settings.mode, "zone": runtime.settings.zone, "nodes": runtime.breakers.view()}
 
-    @app.post("/circuit-breaker/<node>", **options)
+    @serves(routes.FORCE_BREAKER)
     def force_breaker(node: str) -> ResponseReturnValue:
-        actor = auth.require(g.token, "admin")
-        auth.require_prefix(actor, "")  # require a token without prefix limits: a breaker affects every key
         state, seconds = breakers.parse(request.get_json(force=True, silent=True))
-        shown = runtime.breakers.force(node, state, seconds, actor.name, client_address())
+        shown = runtime.breakers.force(node, state, seconds, g.token.name, client_address())
         return {"mode": runtime.settings.mode, "zone": runtime.settings.zone, "node": node, **shown}
 
-    @app.get("/openapi.json", **options)
+    @serves(routes.OPENAPI)
     def openapi() -> ResponseReturnValue:
-        auth.require(g.token, "read")
         return jsonify(spec)
 
-    @app.get("/read", **options)
-    @app.route("/write", methods=["POST", "DELETE"], **options)
-    @app.get("/v1/kv", **options)
-    @app.route("/v1/kv/key", methods=["GET", "PUT", "DELETE"], **options)
-    @app.route("/v1/tfstate", methods=list(tfstate.METHODS), **options)
-    def data() -> ResponseReturnValue:
-        return _handle(operations)
 
-
-def _handle(operations: Operations) -> FlaskResponse:
+def _handle(operations: Operations, route: routes.DataRoute) -> FlaskResponse:
     """Pass a data request to ``Operations``, using RawPath's segments. A body without a length is chunked or empty."""
     environ = request.environ
     if "holdfast.segments" not in environ:  # Flask found the route only by decoding or normalising the path
@@ -121,14 +122,16 @@ def _handle(operations: Operations) -> FlaskResponse:
     length = environ.get("CONTENT_LENGTH") or ""
     chunked = "HTTP_TRANSFER_ENCODING" in environ
     incoming = Request(
-        *route(environ["REQUEST_METHOD"], environ["holdfast.segments"]),
+        route,
+        request.method,
+        route.operations[request.method],
+        environ["holdfast.segments"],
         client_address(),
         request.headers.get,
         int(length) if length.isdecimal() else None if chunked else 0,
         environ["wsgi.input"].read,
         environ["RAW_URI"],
         environ["gunicorn.socket"],
-        request.method if request.path == "/v1/tfstate" else "",
     )
     return _response(operations.answer(incoming))
 
@@ -148,7 +151,7 @@ def _install_error_handlers(app: Flask, runtime: Runtime) -> None:
     def http_failed(problem: HTTPException) -> ResponseReturnValue:
         response = refused(_translate(problem, runtime.settings.max_value_bytes))
         if problem.code == 405 and isinstance(getattr(problem, "valid_methods", None), (list, tuple, set)):
-            with_value = request.path == "/write" and len(request.environ.get("holdfast.segments", [])) == 3
+            with_value = request.path == routes.WRITE.path and len(request.environ.get("holdfast.segments", [])) == 2
             allowed = ["POST"] if with_value else sorted(problem.valid_methods)  # type: ignore[attr-defined]
             response.headers["Allow"] = ", ".join(allowed)
         return response

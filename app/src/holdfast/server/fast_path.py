@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ..keys import raw_segments
+from .routes import DATA, HEALTH, LIVE, DataRoute
 
 if TYPE_CHECKING:
     from .connection import Connection
@@ -21,10 +22,17 @@ if TYPE_CHECKING:
     from .runtime import Runtime
 
 MAX_LINE, MAX_HEAD, MAX_HEADERS = 4096, 8192, 40
+#: How simple request lines start -> (method, data route). HEAD is left to the full server, which omits the body.
+_STARTS: dict[bytes, tuple[str, DataRoute | None]] = {
+    f"{method} {route.prefix}{'?' if route.exact else ''}".encode(): (method, route)
+    for route in DATA
+    for method in route.operations
+    if route.fast and method != "HEAD"
+}
+_STARTS |= {f"GET {check.path} ".encode(): ("GET", None) for check in (HEALTH, LIVE)}
 _HEAD = re.compile(
-    rb"(GET(?= /[rhv])|POST(?= /w)|PUT(?= /v1/kv/)|DELETE(?= /w| /v1/kv/)) "
-    rb"(/(?:read/|write/|v1/kv[/?])[!-~]*|/health(?:/live)?) HTTP/1\.1\r\n"
-    rb"((?:[A-Za-z][A-Za-z0-9-]*:[\t -~]*\r\n)+)\r\n"
+    rb"(?=(%b))[A-Z]+ ([!-~]+) HTTP/1\.1\r\n((?:[A-Za-z][A-Za-z0-9-]*:[\t -~]*\r\n)+)\r\n"
+    % b"|".join(map(re.escape, _STARTS))
 )
 _HEADER = re.compile(r"([A-Za-z0-9-]+):[\t ]*([^\r]*)\r\n")
 _LENGTH = re.compile(r"0|[1-9][0-9]{0,9}")
@@ -47,6 +55,7 @@ class Head:
     size: int
     length: int
     keep: bool
+    route: DataRoute | None = None  # None for a health check
 
 
 def simple(data: bytes) -> Head | None:
@@ -54,7 +63,8 @@ def simple(data: bytes) -> Head | None:
     match = _HEAD.match(data, 0, MAX_HEAD)
     if match is None:
         return None
-    method, target, block = match[1].decode(), match[2].decode(), match[3].decode()
+    method, route = _STARTS[match[1]]
+    target, block = match[2].decode(), match[3].decode()
     found = _HEADER.findall(block)
     headers = {name.lower(): value.rstrip("\t ") for name, value in found}
     if len(headers) != len(found) or len(found) > MAX_HEADERS or len(target) > MAX_LINE:
@@ -67,7 +77,7 @@ def simple(data: bytes) -> Head | None:
     connection = headers.get("connection", "keep-alive").lower()
     if connection not in ("keep-alive", "close"):
         return None
-    return Head(method, target, headers, match.end(), int(length), connection == "keep-alive")
+    return Head(method, target, headers, match.end(), int(length), connection == "keep-alive", route)
 
 
 def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Response]:
@@ -75,10 +85,10 @@ def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, by
     # Imported late, because the worker loads this module before it monkey-patches the standard library.
     from werkzeug.http import parse_list_header
 
-    from .operations import route
-    from .readiness import ROUTES
+    from .readiness import live, ready
     from .request import Request
 
+    checks = {HEALTH.path: ready, LIVE.path: live}
     trusted_proxies = runtime.settings.trusted_proxy_count
 
     def client(header: str, peer: str) -> str:
@@ -87,14 +97,18 @@ def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, by
         return (values[-trusted_proxies] or peer) if len(values) >= trusted_proxies else peer
 
     def handle(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
-        if head.target in ROUTES:
-            return ROUTES[head.target](runtime)
+        route = head.route
+        if route is None:
+            return checks[head.target](runtime)
         forwarded = head.headers.get("x-forwarded-for")
         if forwarded is not None and trusted_proxies:
             peer = client(forwarded, peer)
         return operations.answer(
             Request(
-                *route(head.method, raw_segments(head.target)),
+                route,
+                head.method,
+                route.operations[head.method],
+                raw_segments(head.target)[len(route.segments) :],
                 peer,
                 head.headers.get,
                 head.length,

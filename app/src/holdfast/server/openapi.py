@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from .. import __version__
 from ..errors import ALL_ERRORS, REASONS, STORE_FULL
 from ..listing import PAGE_KEYS
 from ..tfstate.record import LOCK_FIELDS
+from . import routes
 from .kv_syntax import ETAGS, MAX_TTL_SEC, VERSION_ETAG
 
 _KEY = {
@@ -120,7 +122,7 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
     body = raw if data_format > 1 else {"text/plain": {"schema": text}}
     deleted = {"200": {"description": "done", "content": _content("Written")}, **refused}
     paths = {
-        "/v1/kv/{key}": {
+        routes.KV.path: {
             "get": operation("Read a value as bytes", reading, read),
             "head": operation("Read a key's version and deadline", reading, without_bodies),
             "put": put | {"requestBody": {"required": False, "content": body}},
@@ -129,7 +131,7 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
     }
     if data_format > 1:
         page = {"200": {"description": "one page; the last has next: null", "content": _content("Page")}}
-        paths["/v1/kv"] = {"get": operation("List keys in byte order", listing, page | _errors(*common))}
+        paths[routes.LIST.path] = {"get": operation("List keys in byte order", listing, page | _errors(*common))}
     return paths
 
 
@@ -163,14 +165,44 @@ def _tfstate_paths(common: tuple[str, ...]) -> dict[str, Any]:
         "x-lock": write("LOCK: a 423 has the holder's fields", [checksum], "locked", content=lock, required=True),
         "x-unlock": write("UNLOCK: without a body, remove any lock", [checksum], "conflict", content=lock),
     }
-    return {"/v1/tfstate/{key}": operations}
+    return {routes.TFSTATE.path: operations}
+
+
+def _view_paths() -> dict[str, Any]:
+    """Describe the routes that have a view. One that is not listed here takes no body and returns a JSON object."""
+    text = {"type": "string"}
+    plain = {"200": {"description": "ok", "content": {"application/json": {"schema": {"type": "object"}}}}}
+    bodies = {routes.FORCE_BREAKER: "Force"}
+    responses: dict[routes.ViewRoute, dict[str, Any]] = {
+        routes.HEALTH: {
+            "200": {"description": "ready (even if the store is full)", "content": _content("Ready")},
+            "503": {"description": "not ready; see `reason`", "content": _content("NotReady")},
+        },
+        routes.METRICS: {"200": {"description": "metrics", "content": {"text/plain": {"schema": text}}}},
+        routes.BREAKERS: {"200": {"description": "ok", "content": _content("Breakers")}},
+        routes.FORCE_BREAKER: {
+            "200": {"description": "the breaker's new state", "content": _content("Breaker")},
+            **_errors("bad_request", "not_found", "too_large", "internal"),
+        },
+    }
+    paths: dict[str, Any] = {}
+    for route in routes.VIEWS:
+        operation: dict[str, Any] = {"summary": route.summary, "responses": dict(responses.get(route, plain))}
+        if route.role is not None:
+            operation["security"] = [{"bearer": []}]
+            operation["responses"] |= _errors("unauthorized", "forbidden", "rate_limited")
+        if names := re.findall(r"\{(\w+)\}", route.path):
+            operation["parameters"] = [{"name": name, "in": "path", "required": True, "schema": text} for name in names]
+        if route in bodies:
+            operation["requestBody"] = {"required": True, "content": _content(bodies[route])}
+        paths.setdefault(route.path, {})[route.method.lower()] = operation
+    return paths
 
 
 def document(mode: str, data_format: int, tfstate: bool = False) -> dict[str, Any]:
     down = ("unavailable", "fenced", *(("no_quorum",) if mode == "cp" else ()))
     common = ("bad_key", "bad_request", "unauthorized", "forbidden", "rate_limited", "not_found", "internal", *down)
     writing = (*common, "outcome_unknown", "bad_value", "too_large")
-    administering = ("bad_request", "unauthorized", "forbidden", "not_found", "too_large", "rate_limited", "internal")
     secured: list[dict[str, list[str]]] = [{"bearer": []}]
     session = [_SESSION, _COOKIE] if mode == "ap" else []
 
@@ -198,62 +230,19 @@ def document(mode: str, data_format: int, tfstate: bool = False) -> dict[str, An
             **_errors(*common, "not_text"),
         },
     }
-    plain = {"200": {"description": "ok", "content": {"application/json": {"schema": {"type": "object"}}}}}
     return {
         "openapi": "3.1.0",
         "info": {"title": f"Holdfast ({mode.upper()})", "version": __version__},
         "paths": {
-            "/write/{key}/{value}": {"post": write("Write a short value given in the path", [_KEY, value])},
-            "/write/{key}": {
+            routes.WRITE.path + "/{value}": {"post": write("Write a short value given in the path", [_KEY, value])},
+            routes.WRITE.path: {
                 "post": {**write("Write the request body (UTF-8 text) as the value", [_KEY]), "requestBody": body},
                 "delete": write("Delete a key", [_KEY]),
             },
-            "/read/{key}": {"get": read},
+            routes.READ.path: {"get": read},
             **_kv_paths(mode, common, data_format),
             **(_tfstate_paths(common) if tfstate and mode == "cp" and data_format > 1 else {}),
-            "/health": {
-                "get": {
-                    "summary": "Readiness check: whether this instance can serve requests in its mode",
-                    "responses": {
-                        "200": {"description": "ready (even if the store is full)", "content": _content("Ready")},
-                        "503": {"description": "not ready; see `reason`", "content": _content("NotReady")},
-                    },
-                }
-            },
-            "/health/live": {"get": {"summary": "Liveness check", "responses": plain}},
-            "/metrics": {
-                "get": {
-                    "summary": "Prometheus metrics",
-                    "responses": {
-                        "200": {"description": "metrics", "content": {"text/plain": {"schema": {"type": "string"}}}}
-                    },
-                }
-            },
-            "/circuit-breaker": {
-                "get": {
-                    "summary": "Circuit breaker state per node: the worst across workers, and each worker's",
-                    "responses": {"200": {"description": "ok", "content": _content("Breakers")}},
-                }
-            },
-            "/circuit-breaker/{node}": {
-                "post": {
-                    "summary": "Temporarily override a circuit breaker in all workers of this instance (admin role)",
-                    "security": secured,
-                    "parameters": [{"name": "node", "in": "path", "required": True, "schema": {"type": "string"}}],
-                    "requestBody": {"required": True, "content": _content("Force")},
-                    "responses": {
-                        "200": {"description": "the breaker's new state", "content": _content("Breaker")},
-                        **_errors(*administering),
-                    },
-                }
-            },
-            "/openapi.json": {
-                "get": {
-                    "summary": "This document",
-                    "security": secured,
-                    "responses": {**plain, **_errors("unauthorized", "forbidden", "rate_limited")},
-                }
-            },
+            **_view_paths(),
         },
         "components": {
             "securitySchemes": {

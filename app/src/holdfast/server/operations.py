@@ -1,4 +1,4 @@
-"""Handles /read, /write and /v1 requests from authentication to the audit log, independently of any web framework.
+"""Handles requests for the data routes from authentication to the audit log, independently of any web framework.
 
 The fast path and Flask both call this module, so requests are checked, counted and audited identically. The order is:
 rate limit, token and role, key, body, unsupported options, the operation. Errors become responses here.
@@ -48,32 +48,14 @@ from .budget import SHARE, SMALL_BYTES, Budget, container_limit
 from .connection import Connection
 from .request import Request
 from .responses import Found, Response, default_headers, failed, json_response
+from .routes import KV, READ, TFSTATE, WRITE
 from .runtime import Runtime
 from .unsupported import refuse_headers, refuse_unsupported
 
-#: (method, first path segment) -> operation. HEAD is a read whose body the server omits.
-_OPERATIONS = {
-    ("GET", "read"): "read",
-    ("HEAD", "read"): "read",
-    ("POST", "write"): "write",
-    ("DELETE", "write"): "delete",
-    ("GET", "v1"): "read",
-    ("HEAD", "v1"): "read",
-    ("PUT", "v1"): "write",
-    ("DELETE", "v1"): "delete",
-}
+#: The routes whose key is a single segment, and which take no conditions.
+_TEXT_ROUTES = (READ, WRITE)
 _READS = ("read", "list")
 _EVENTS = {"cp": "CP", "ap": "AP"}
-
-
-def route(method: str, segments: list[str]) -> tuple[str, bool, list[str]]:
-    """Return a Request's (operation, v1, segments) for a path that starts with /read, /write or /v1."""
-    if segments[0] == "v1" and segments[1] == "tfstate":
-        return tfstate.METHODS[method], True, segments[2:]
-    operation = _OPERATIONS[method, segments[0]]
-    if segments[0] != "v1":
-        return operation, False, segments[1:]
-    return operation if len(segments) > 2 else "list", True, segments[2:]
 
 
 @dataclass(slots=True, eq=False)
@@ -180,10 +162,12 @@ class Operations:
         return failed(self._mode, error)
 
     def _serve(self, request: Request, context: _Context) -> Response:
-        context.token = self.tokens.identify(request.header("authorization"), basic=bool(request.state_method))
+        route = request.route
+        context.token = self.tokens.identify(request.header("authorization"), basic=route is TFSTATE)
         if context.token is None or not self._region_closed():
-            holder = tfstate.from_holder(request) if request.state_method else request.header("if-match") is not None
-            self.check(context.token, request.address, may_use_reserve=holder and request.v1 and self._mode == "cp")
+            holder = tfstate.from_holder(request) if route is TFSTATE else request.header("if-match") is not None
+            reserve = holder and route not in _TEXT_ROUTES and self._mode == "cp"
+            self.check(context.token, request.address, may_use_reserve=reserve)
         operation = request.operation
         token = auth.require(context.token, "read" if operation in _READS else "write")
         if operation == "list":
@@ -196,13 +180,13 @@ class Operations:
         key = self._key(request, context)
         auth.require_prefix(token, key)
         self._require_lease(context)
-        if request.state_method:
+        if route is TFSTATE:
             return self._tfstate(request, context, key)
         if operation == "read":
-            read = self._get if request.v1 else self._read
+            read = self._get if route is KV else self._read
             return self._read_within_budget(request, context, partial(read, request, key))
         value = self._value(request, context)
-        if request.v1:
+        if route is KV:
             return self._write_v1(request, context, key, value)
         refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
         return self._write(request, context, key, value)
@@ -381,7 +365,7 @@ class Operations:
             "version": done.version,
             "acks": done.acks,
         }
-        if request.v1 and value is not None:
+        if request.route is KV and value is not None:
             body["expires"] = done.expires_ms
             headers.append(("ETag", f'"{done.version}"'))
         return json_response(200, body, headers)
@@ -392,12 +376,12 @@ class Operations:
             raise NotSupported(f"{what} needs data format 2: an operator must {fix}").because(DATA_FORMAT)
 
     def _key(self, request: Request, context: _Context) -> str:
-        segments = request.segments
+        segments, text = request.segments, request.route in _TEXT_ROUTES
         if not segments:
             raise BadKey("the path has no key")
-        if not request.v1 and len(segments) > (2 if request.operation == "write" else 1):
+        if text and len(segments) > (2 if request.operation == "write" else 1):
             raise NotFound("no such path (encode a slash in a key or value as %2F)")
-        context.key = key = decode_key("/".join(segments) if request.v1 else segments[0])
+        context.key = key = decode_key(segments[0] if text else "/".join(segments))
         intended = request.header("holdfast-key")
         if intended is not None and decode_key(intended) != key:
             raise BadKey("the path's key differs from Holdfast-Key: make any proxy pass the path unchanged")
@@ -414,7 +398,7 @@ class Operations:
             context.needs = len(body) * self._copies
             if not self._work.wait(context, context.needs, time.monotonic() + self._wait):
                 raise _overloaded()
-        if request.v1:
+        if request.route is KV:
             return body
         if len(request.segments) == 1:
             if not is_text(body):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 from ..errors import STORE_FULL
@@ -28,6 +27,3 @@ def ready(runtime: Runtime) -> Response:
 
 def live(runtime: Runtime) -> Response:
     return json_response(200, {"status": "LIVE", **runtime.settings.formats}, default_headers())
-
-
-ROUTES: dict[str, Callable[[Runtime], Response]] = {"/health": ready, "/health/live": live}

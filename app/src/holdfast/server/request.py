@@ -7,24 +7,24 @@ from dataclasses import dataclass
 
 from ..errors import BadRequest
 from .connection import Connection
+from .routes import DataRoute
 
 
 @dataclass(slots=True)
 class Request:
     """A request for stored data.
 
-    - ``v1``: whether the route is /v1/kv or /v1/tfstate, rather than /read or /write.
     - ``segments``: the path segments after the route, still percent-encoded.
     - ``address``: the client address that the trusted proxies saw.
     - ``header(name)`` looks up a header by its lower-case name.
     - ``length``: the declared size of the body, or None if it is chunked.
     - ``body(n)`` reads at most n bytes of the body.
     - ``target``: the path and query string as they were sent.
-    - ``state_method``: the HTTP method for /v1/tfstate, otherwise empty.
     """
 
+    route: DataRoute
+    method: str
     operation: str
-    v1: bool
     segments: list[str]
     address: str
     header: Callable[[str], str | None]
@@ -32,7 +32,6 @@ class Request:
     body: Callable[[int], bytes]
     target: str
     connection: Connection
-    state_method: str = ""
 
     def receive(self, most: int) -> bytes:
         try:

@@ -35,8 +35,6 @@ from .request import Request
 from .responses import Response, default_headers
 from .unsupported import refuse_headers
 
-#: The operation that each method counts as, for roles and metrics.
-METHODS = {"GET": "read", "HEAD": "read", "POST": "write", "LOCK": "write", "UNLOCK": "write", "DELETE": "delete"}
 NO_STATE = ("Holdfast-State", "none")
 ATTEMPTS = 3
 
@@ -48,7 +46,7 @@ def from_holder(request: Request) -> bool:
 
     Such requests may use the rate limit's reserve, so that runs waiting for the lock cannot starve the holder.
     """
-    return request.state_method == "UNLOCK" or (request.state_method == "POST" and "?ID=" in request.target)
+    return request.method == "UNLOCK" or (request.method == "POST" and "?ID=" in request.target)
 
 
 class StateRequest:
@@ -81,7 +79,7 @@ class StateRequest:
 
     def receive(self) -> tuple[str, Change]:
         """Reads the body. Returns the operation's name for the audit log, and the change that it asks for."""
-        request, method = self._request, self._request.state_method
+        request, method = self._request, self._request.method
         refuse_headers(request.header)
         if request.header("if-match") is not None or request.header("if-none-match") is not None:
             raise BadRequest("a state takes no If-Match or If-None-Match: lock it instead")
