@@ -1,6 +1,7 @@
 """All settings, read once from the environment and from secret files into frozen dataclasses.
 
 A bad or missing setting aborts startup with a one-line ``SettingsError`` that names it and gives the fix.
+A field declared with ``setting`` needs no loading code, and its Ansible variable is generated: see CONTRIBUTING.md.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from .keys import check_key
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,62}")
 _PLACEHOLDER = re.compile(r"<.*>|(change[-_ ]?me|secret|password|example|default|test|todo|x+)[0-9!]*", re.I)
 ROLES = ("read", "write", "admin")
+LOG_LEVELS = ("DEBUG", "INFO", "WARNING", "ERROR")
 MIN_SECRET_KEY = 32
 MIN_PASSWORD = 16
 TOMBSTONE_GRACE_SEC = 86_400
@@ -37,6 +39,35 @@ MAX_LEASED_TIMEOUT_SEC = 2
 TAKEOVER_LOSS_SEC = 9
 #: The newest data format that this release understands. Data in this format is preserved even if DATA_FORMAT is lower.
 MAX_DATA_FORMAT = 2
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """An environment variable with a default.
+
+    - ``allowed``: a number's lowest and highest value, or a string's choices.
+    - ``variable``: the variable of role app that sets it, if any. It has the type of ``default``.
+    - ``spec``: where that variable's argument spec differs from this declaration.
+    - ``versioned``: whether the variable is part of a version, and so restored by a rollback. If not, add it to the
+      role's Compose template by hand.
+    """
+
+    name: str
+    default: Any
+    allowed: tuple[Any, ...] = ()
+    variable: str = ""
+    spec: Mapping[str, Any] = field(default_factory=dict)
+    versioned: bool = True
+
+
+#: Every declared setting, by name.
+DECLARED: dict[str, Setting] = {}
+
+
+def setting(name: str, default: Any, allowed: tuple[Any, ...] = (), variable: str = "", **options: Any) -> Any:
+    """Declare a bool, int, float or str field that is read from the environment. See ``Setting`` for the arguments."""
+    DECLARED[name] = Setting(name, default, allowed, variable, **options)
+    return field(default=default, metadata={"setting": DECLARED[name]})
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,13 +107,15 @@ class NodeSettings:
     #: Nodes that are joining or leaving. The membership recorded on the nodes decides whether they count towards a
     #: quorum.
     changing: frozenset[str] = frozenset()
-    network_timeout_sec: float
-    max_clock_drift_ms: int
-    tombstone_grace_sec: float = TOMBSTONE_GRACE_SEC
+    network_timeout_sec: float = setting("NETWORK_TIMEOUT_SEC", 1.0, (0.05, 60), "app_network_timeout_seconds")
+    max_clock_drift_ms: int = setting("MAX_CLOCK_DRIFT_MS", 500, (1, 3_600_000), "app_max_clock_drift_ms")
+    tombstone_grace_sec: float = setting("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, (0.1, 31_536_000))
     #: The grace period before expired values are garbage-collected. At most ``tombstone_grace_sec``.
-    expiry_grace_sec: float = EXPIRY_GRACE_SEC
+    expiry_grace_sec: float = setting(
+        "EXPIRY_GRACE_SEC", EXPIRY_GRACE_SEC, (0.1, 31_536_000), "app_expiry_grace_seconds"
+    )
     #: The newest format that this process may create. 1 keeps a rollback to older releases safe.
-    data_format: int = 1
+    data_format: int = setting("DATA_FORMAT", 1, (1, MAX_DATA_FORMAT))
     redis: RedisAccess
 
     @property
@@ -109,29 +142,35 @@ class Settings(NodeSettings):
     listen: Address
     zone: str
     local_node: str
-    max_staleness_ms: int
-    max_value_bytes: int
-    log_level: str
-    breaker_threshold: int
-    breaker_window_sec: float
-    breaker_probe_sec: float
-    rate_limits: str
-    trusted_proxy_count: int
-    workers: int
-    requests_at_once: int
-    drain_sec: float
-    audit_pseudonymise: bool
-    outbox_max_entries: int
-    outbox_max_bytes: int
-    divergence_check_sec: float
+    max_staleness_ms: int = setting("MAX_STALENESS_MS", 5000, (1, 86_400_000), "app_max_staleness_ms")
+    max_value_bytes: int = setting("MAX_VALUE_BYTES", 1_048_576, (1, 67_108_864), "app_max_value_bytes")
+    log_level: str = setting(
+        "LOG_LEVEL", "INFO", (*LOG_LEVELS, "CRITICAL"), "app_log_level", spec={"choices": LOG_LEVELS}
+    )
+    breaker_threshold: int = setting("CIRCUIT_BREAKER_THRESHOLD", 5, (1, 10_000), "app_circuit_breaker_threshold")
+    breaker_window_sec: float = setting(
+        "CIRCUIT_BREAKER_WINDOW_SEC", 10, (0.1, 3600), "app_circuit_breaker_window_seconds"
+    )
+    breaker_probe_sec: float = setting("CIRCUIT_BREAKER_PROBE_SEC", 2, (0.05, 3600))
+    rate_limits: str = setting("RATE_LIMITS", "1000 per hour;100 per minute", variable="app_rate_limits")
+    trusted_proxy_count: int = setting("TRUSTED_PROXY_COUNT", 1, (0, 10))
+    workers: int = setting("WORKERS", 1, (1, 32), "app_workers")
+    requests_at_once: int = setting("REQUESTS_AT_ONCE", 64, (1, 4096))
+    drain_sec: float = setting("DRAIN_SEC", 5, (0, 600), "app_drain_seconds")
+    audit_pseudonymise: bool = setting(
+        "AUDIT_PSEUDONYMISE", False, variable="app_audit_pseudonymise", spec={"default": True}
+    )
+    outbox_max_entries: int = setting("OUTBOX_MAX_ENTRIES", 1_000_000, (1, 1_000_000_000))
+    outbox_max_bytes: int = setting("OUTBOX_MAX_BYTES", 268_435_456, (65_536, 1 << 50), "app_outbox_max_bytes")
+    divergence_check_sec: float = setting("DIVERGENCE_CHECK_SEC", 60, (0.5, 86_400))
     secret_key: str
     tokens: tuple[Token, ...]
     secret_key_previous: str = ""
-    session_ttl_sec: int = 3600
+    session_ttl_sec: int = setting("SESSION_TTL_SEC", 3600, (60, 86_400))
     release: str = ""
     #: 0 means the container's limit.
-    memory_limit_bytes: int = 0
-    tfstate: bool = False
+    memory_limit_bytes: int = setting("MEMORY_LIMIT_BYTES", 0, (0, 1 << 50))
+    tfstate: bool = setting("TFSTATE", False, variable="app_tfstate", versioned=False)
 
     @property
     def secret_keys(self) -> tuple[str, ...]:
@@ -165,8 +204,10 @@ class AgentSettings(HostSettings):
 
     listen: Address
     zone: str
-    detection_sec: float
-    rpo_sec: float
+    detection_sec: float = setting(
+        "FAILOVER_DETECTION_SEC", 6, (4, 3600), "app_failover_detection_seconds", versioned=False
+    )
+    rpo_sec: float = setting("FAILOVER_RPO_SEC", 300, (0, 31_536_000), "app_failover_rpo_seconds", versioned=False)
     records_directory: Path
     password_file: Path
 
@@ -209,6 +250,19 @@ class _Env:
 
     def switch(self, name: str, default: str) -> bool:
         return self.choice(name, ("on", "off"), default) == "on"
+
+    def value(self, declared: Setting, annotation: object) -> Any:
+        name, default, allowed = declared.name, declared.default, declared.allowed
+        if annotation == "bool":
+            return self.switch(name, "on" if default else "off")
+        if annotation == "str":
+            return self.choice(name, allowed, default) if allowed else self.text(name, default)
+        return (self.whole if annotation == "int" else self.number)(name, default, *allowed)
+
+    def values(self, kind: type[NodeSettings], base: NodeSettings | None = None) -> dict[str, Any]:
+        """The fields of ``kind`` that are declared with ``setting``, and those that it inherits from ``base``."""
+        own = {each.name: self.value(each.metadata["setting"], each.type) for each in fields(kind) if each.metadata}
+        return own | {each.name: getattr(base, each.name) for each in fields(base)} if base else own
 
     def name(self, name: str) -> str:
         value = self.text(name, None, "set it to the name used in this deployment's inventory")
@@ -337,19 +391,16 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
     """Load the settings for connecting to the nodes. Raises SettingsError."""
     env = _Env(environ)
     nodes = parse_nodes(env.text("NODES", None, "list every node of the region as name=host:port,..."))
-    tombstone_grace = env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000)
+    values = env.values(NodeSettings)
+    values["expiry_grace_sec"] = min(values["expiry_grace_sec"], values["tombstone_grace_sec"])
     return NodeSettings(
+        **values,
         region=env.name("REGION"),
         nodes=nodes,
         peers=parse_peers(env.text("PEER_NODES", ""), nodes),
         peer_region=env.text("PEER_REGION", ""),
         witness=env.address("WITNESS", "") if env.text("WITNESS", "") else None,
         changing=parse_changing(env.text("CHANGING_NODES", ""), nodes),
-        network_timeout_sec=env.number("NETWORK_TIMEOUT_SEC", 1.0, 0.05, 60),
-        max_clock_drift_ms=env.whole("MAX_CLOCK_DRIFT_MS", 500, 1, 3_600_000),
-        tombstone_grace_sec=tombstone_grace,
-        expiry_grace_sec=min(tombstone_grace, env.number("EXPIRY_GRACE_SEC", EXPIRY_GRACE_SEC, 0.1, 31_536_000)),
-        data_format=env.whole("DATA_FORMAT", 1, 1, MAX_DATA_FORMAT),
         redis=load_redis(environ),
     )
 
@@ -367,33 +418,17 @@ def load(environ: Mapping[str, str]) -> Settings:
     if base.witness and base.network_timeout_sec > MAX_LEASED_TIMEOUT_SEC:
         raise SettingsError(f"NETWORK_TIMEOUT_SEC is too long to renew a lease: use {MAX_LEASED_TIMEOUT_SEC} or less")
     secrets_dir = env.text("SECRETS_DIR", "/run/secrets")
+    values = env.values(Settings, base)
+    check_rate_limits("RATE_LIMITS", values["rate_limits"])
     return Settings(
-        **{each.name: getattr(base, each.name) for each in fields(base)},
+        **values,
         mode=mode,
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
         local_node=local,
-        max_staleness_ms=env.whole("MAX_STALENESS_MS", 5000, 1, 86_400_000),
-        max_value_bytes=env.whole("MAX_VALUE_BYTES", 1_048_576, 1, 67_108_864),
-        log_level=env.choice("LOG_LEVEL", ("DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL"), "INFO"),
-        breaker_threshold=env.whole("CIRCUIT_BREAKER_THRESHOLD", 5, 1, 10_000),
-        breaker_window_sec=env.number("CIRCUIT_BREAKER_WINDOW_SEC", 10, 0.1, 3600),
-        breaker_probe_sec=env.number("CIRCUIT_BREAKER_PROBE_SEC", 2, 0.05, 3600),
-        rate_limits=check_rate_limits("RATE_LIMITS", env.text("RATE_LIMITS", "1000 per hour;100 per minute")),
-        trusted_proxy_count=env.whole("TRUSTED_PROXY_COUNT", 1, 0, 10),
-        workers=env.whole("WORKERS", 1, 1, 32),
-        requests_at_once=env.whole("REQUESTS_AT_ONCE", 64, 1, 4096),
-        drain_sec=env.number("DRAIN_SEC", 5, 0, 600),
-        audit_pseudonymise=env.switch("AUDIT_PSEUDONYMISE", "off"),
-        outbox_max_entries=env.whole("OUTBOX_MAX_ENTRIES", 1_000_000, 1, 1_000_000_000),
-        outbox_max_bytes=env.whole("OUTBOX_MAX_BYTES", 268_435_456, 65_536, 1 << 50),
-        divergence_check_sec=env.number("DIVERGENCE_CHECK_SEC", 60, 0.5, 86_400),
         secret_key=read_secret(secrets_dir, "secret_key", MIN_SECRET_KEY, "generate one with: openssl rand -hex 32"),
         tokens=parse_tokens(read_secret(secrets_dir, "api_tokens", 2, "write a JSON list of {name, role, sha256}")),
         secret_key_previous=read_previous_key(secrets_dir),
-        session_ttl_sec=env.whole("SESSION_TTL_SEC", 3600, 60, 86_400),
-        memory_limit_bytes=env.whole("MEMORY_LIMIT_BYTES", 0, 0, 1 << 50),
-        tfstate=env.switch("TFSTATE", "off"),
         release=env.name("RELEASE") if environ.get("RELEASE", "").strip() else "",
     )
 
@@ -406,7 +441,7 @@ def load_host(environ: Mapping[str, str]) -> HostSettings:
     local = tuple(env.text("LOCAL_NODES", None, "list the nodes on this host").split(","))
     base.refuse_unknown("LOCAL_NODES", local)
     return HostSettings(
-        **{each.name: getattr(base, each.name) for each in fields(base)},
+        **env.values(HostSettings, base),
         local_nodes=local,
         host_directory=Path(env.text("HOST_DIR", "/host")),
     )
@@ -416,20 +451,17 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
     """Load the failover agent's settings. Raises SettingsError."""
     env = _Env(environ)
     env.text("WITNESS", None, "the failover agent needs a witness")
-    base = load_host(environ)
-    detection = env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600)
-    rpo = env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000)
+    values = env.values(AgentSettings, load_host(environ))
+    detection, rpo = values["detection_sec"], values["rpo_sec"]
     if rpo < detection + TAKEOVER_LOSS_SEC:
         raise SettingsError(
             f"FAILOVER_RPO_SEC is {rpo:g}, so every takeover would be refused: use at least "
             f"{detection + TAKEOVER_LOSS_SEC:g}, or a shorter detection time"
         )
     return AgentSettings(
-        **{each.name: getattr(base, each.name) for each in fields(base)},
+        **values,
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
-        detection_sec=detection,
-        rpo_sec=rpo,
         records_directory=Path(env.text("RECORDS_DIR", "/records")),
         password_file=Path(
             env.text("SECRETS_DIR", "/run/secrets"), env.text("REDIS_PASSWORD_SECRET", "redis_password")
@@ -444,11 +476,11 @@ def load_listen(environ: Mapping[str, str]) -> Address:
 
 def load_pseudonymise(environ: Mapping[str, str]) -> bool:
     """Whether to show pseudonyms instead of keys, for commands that write no audit log."""
-    return _Env(environ).switch("AUDIT_PSEUDONYMISE", "off")
+    return bool(_Env(environ).value(DECLARED["AUDIT_PSEUDONYMISE"], "bool"))
 
 
 def load_audit(environ: Mapping[str, str]) -> tuple[str, bool]:
     """(secret key, whether to pseudonymise) for a command that writes the audit log."""
     env = _Env(environ)
     directory, fix = env.text("SECRETS_DIR", "/run/secrets"), "generate one with: openssl rand -hex 32"
-    return read_secret(directory, "secret_key", MIN_SECRET_KEY, fix), env.switch("AUDIT_PSEUDONYMISE", "off")
+    return read_secret(directory, "secret_key", MIN_SECRET_KEY, fix), load_pseudonymise(environ)
