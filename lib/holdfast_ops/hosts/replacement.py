@@ -1,0 +1,74 @@
+"""The filter `upkeep_replacement`: plans the replacement of a host, or refuses it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+Node = dict[str, Any]
+
+
+def _not_this_host(host: str, address: str, region: str, nodes: list[str], state: dict[str, Any]) -> str:
+    """Refuses an address that leads to a different deployed host, which would otherwise be drained or overwritten."""
+    others = sorted(set(state["recorded"]) - set(nodes))
+    if not others and state["region"] in ("", region):
+        return ""
+    whose = f"has run {', '.join(others)}" if others else f"belongs to region {state['region']}"
+    return f"The inventory address of {host}, {address}, leads to a different host, which {whose}. Fix ansible_host of {host}"
+
+
+def upkeep_replacement(
+    states: dict[str, dict[str, Any]], host: str, addresses: dict[str, str], regions: dict[str, dict[str, list[Node]]], serving: str
+) -> dict[str, Any]:
+    """Returns the plan for replacing ``host``:
+
+    - ``region``, ``nodes``: its region and nodes, or empty. ``others``: the region's other nodes
+    - ``lives``: it is still the old machine, which must be drained before an empty one replaces it
+    - ``before``, ``before_ssh``: the old machine's address and SSH host, if the inventory has a new address
+    - ``asked``: another reachable host of its region. ``votes``: whether its region is active
+    - ``refusal``: the cause and fix, or empty
+
+    ``states`` has the result of upkeep_look for each reachable host. ``serving`` is the active region, or empty.
+    """
+    region = next((name for name, config in regions.items() if host in [node["host"] for node in config["nodes"]]), "")
+    all_nodes = regions[region]["nodes"] if region else []
+    nodes = [node for node in all_nodes if node["host"] == host]
+    names, others = [node["name"] for node in nodes], [node for node in all_nodes if node["host"] != host]
+    neighbours = [node["host"] for node in others if node["host"] in states and states[node["host"]]["nodes"]]
+    peer = neighbours[0] if neighbours else ""
+    state, address = states[host], addresses[host]
+
+    known = states[peer]["nodes"] if peer else {}
+    places = [known[node["name"]].rpartition(":")[0] for node in nodes if node["name"] in known]
+    moved = [place for place in places if place not in [node["address"] for node in nodes]]
+    access = states[peer].get("access", {}).get(names[0], {}) if moved else {}
+    twins = sorted(name for name, other in addresses.items() if other == address and name != host)
+
+    refusal = ""
+    if twins:
+        refusal = f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own address"
+    elif nodes and any(node["address"] != address for node in nodes):
+        refusal = (
+            f"regions has the nodes of {host} at {nodes[0]['address']}, but its address is {address}. "
+            "Set the new address in both places and for its edge"
+        )
+    elif wrong := _not_this_host(host, address, region, names, state):
+        refusal = wrong
+    elif nodes and not serving:
+        refusal = "No region is active, so its node could not be repopulated. Activate one first with runbooks/open_region.yml"
+    elif region and region == serving and not peer:
+        refusal = f"No other host of the active region {region} is reachable, so its nodes could not be repopulated. Start one first"
+    return {
+        "host": host,
+        "region": region,
+        "nodes": names,
+        "others": others,
+        "lives": state["deployed"] and state["work"] != "replace",
+        "before": moved[0] if moved else "",
+        "before_ssh": access.get("ssh", moved[0]) if moved else "",
+        "asked": peer,
+        "votes": bool(region) and region == serving,
+        "refusal": refusal,
+    }
+
+
+FILTERS = {"upkeep_replacement": upkeep_replacement}
