@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
-import re
+from collections.abc import Mapping
 from typing import Any
 
 import yaml
+from holdfast.settings import DECLARED
 
-#: Settings that describe the deployment rather than the version. A rollback never restores them.
-UNVERSIONED = re.compile(r"REGION|ZONE|NODES|CHANGING_NODES|PEER_.*|WITNESS|LOCAL_NODE|DATA_FORMAT|TFSTATE|RELEASE|REDIS_.*")
+VERSIONED = {name: setting for name, setting in DECLARED.items() if setting.variable and setting.versioned}
+#: The first release's settings, in the order in which version names hash them. Never change this list. A later setting is recorded
+#: only where it differs from its default, so adding one renames no version.
+ALWAYS_RECORDED = """
+    NETWORK_TIMEOUT_SEC MAX_STALENESS_MS MAX_VALUE_BYTES MAX_CLOCK_DRIFT_MS OUTBOX_MAX_BYTES LOG_LEVEL
+    CIRCUIT_BREAKER_THRESHOLD CIRCUIT_BREAKER_WINDOW_SEC RATE_LIMITS DRAIN_SEC AUDIT_PSEUDONYMISE""".split()
 
 
-def _variable(setting: str) -> str:
-    return "app_" + re.sub(r"_sec$", "_seconds", setting.lower())
+def with_defaults(recorded: Mapping[str, Any]) -> dict[str, Any]:
+    """A version's variables, including those that it omits because they have their defaults."""
+    return {setting.variable: setting.default for name, setting in VERSIONED.items() if name not in ALWAYS_RECORDED} | dict(recorded)
 
 
 def app_version(compose_file: str) -> dict[str, Any]:
@@ -22,7 +28,7 @@ def app_version(compose_file: str) -> dict[str, Any]:
         return {}
     service = compose["x-service"]
     limits = service["deploy"]["resources"]["limits"]
-    settings = {_variable(name): value for name, value in compose["x-settings"].items() if not UNVERSIONED.fullmatch(name)}
+    settings = {VERSIONED[name].variable: value for name, value in compose["x-settings"].items() if name in VERSIONED}
     replicas = sum(name.startswith("app_cp_") for name in compose["services"])
     return {
         "version": service["labels"].get("io.holdfast.version", ""),

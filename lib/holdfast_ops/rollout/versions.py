@@ -17,10 +17,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from .app_version import with_defaults
+
 Version = dict[str, Any]
 HISTORY_LENGTH = 10
-#: Settings that a version records only if they differ from these values.
-IMPLIED = {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
 
 def settings_of(version: Version, host: str) -> dict[str, Any]:
@@ -110,7 +110,7 @@ def _has(here: Mapping[str, Any], version: Version) -> bool:
 
 def versions_values(version: Version, host: str) -> dict[str, Any]:
     """The role variables that deploy this version on the host."""
-    return {f"{name}_image": image for name, image in version["images"].items()} | IMPLIED | settings_of(version, host)
+    return {f"{name}_image": image for name, image in version["images"].items()} | with_defaults(settings_of(version, host))
 
 
 def versions_recorded(known: Sequence[Version], version: Version, at: str) -> list[Version]:
@@ -135,8 +135,8 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
         return {}
     for one in known:
         if "left" in one and settings == settings_of(one, host):
-            given = {**IMPLIED, **settings}
-            runs = {name: value for name, value in (IMPLIED | settings_of(current, host)).items() if given.get(name) != value}
+            given = with_defaults(settings)
+            runs = {name: value for name, value in with_defaults(settings_of(current, host)).items() if given.get(name) != value}
             return {"version": one["version"], "left": one["left"], "runs": runs}
     return {}
 

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 from holdfast.errors import SettingsError
-from holdfast.settings import check_rate_limits, load, load_agent, parse_tokens
+from holdfast.settings import DECLARED, check_rate_limits, load, load_agent, parse_tokens
 
 given = json.load(sys.stdin)
 # Placeholders keep the real secrets off the disk. preflight.yml validates the real secrets.
@@ -32,5 +32,6 @@ with tempfile.TemporaryDirectory() as directory:
             check_rate_limits("app_token_rate_limits", given["token_limits"])
     except SettingsError as problem:
         message = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
-        named = re.compile(r"\b[A-Z]+(_[A-Z]+)*\b(?= (is|contains|lists|gives|has)\b|,)")
-        print(named.sub(lambda it: f"app_{it[0].lower().replace('_sec', '_seconds')}", message))
+        variables = {name: setting.variable or name for name, setting in DECLARED.items()}
+        named = re.compile(r"\b[A-Z]+(_[A-Z0-9]+)*\b(?= (is|contains|lists|gives|has)\b|,)")
+        print(named.sub(lambda it: variables.get(it[0], f"app_{it[0].lower()}"), message))

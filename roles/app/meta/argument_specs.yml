@@ -53,10 +53,6 @@ argument_specs:
         type: int
         default: 2
         description: App instances per mode in the zone. With 1, a deployment interrupts the zone.
-      app_workers:
-        type: int
-        default: 1
-        description: Worker processes per app instance, from 1 to 32. With several, allow one core of app_cpus and 128 MiB of app_memory_limit for each.
       app_redis_password:
         type: str
         required: true
@@ -80,63 +76,80 @@ argument_specs:
           sha256: {type: str, required: true, description: "SHA-256 of the token, in hexadecimal."}
           prefixes: {type: list, elements: str, description: "Key prefixes to which the token is limited; omit it to allow every key."}
           rate_limit: {type: str, description: Overrides app_token_rate_limits and app_rate_limits for this token; may be `unlimited`.}
-      app_network_timeout_seconds:
-        type: float
-        default: 1.0
-        description: Deadline for requests to the nodes. Use several times the slowest round trip between zones.
-      app_max_staleness_ms:
-        type: int
-        default: 5000
-        description: Replication lag above which an AP response is marked stale.
-      app_outbox_max_bytes:
-        type: int
-        default: 268435456
-        description: Maximum memory per node for AP writes queued for an unavailable zone. At most a quarter of the node's maxmemory.
-      app_max_value_bytes:
-        type: int
-        default: 1048576
-        description: Largest value accepted.
-      app_max_clock_drift_ms:
-        type: int
-        default: 500
-        description: How far another zone's clock may be ahead before its writes are parked.
-      app_expiry_grace_seconds:
-        type: int
-        default: 1800
-        description: How long an expired key takes memory while all nodes and replicas are up to date, from 1200 to 86400.
-      app_log_level:
-        type: str
-        default: INFO
-        choices: [DEBUG, INFO, WARNING, ERROR]
-        description: Minimum level of the operational log. The audit log is always on.
-      app_rate_limits:
-        type: str
-        default: 1000 per hour;100 per minute
-        description: Rate limits for each address without a valid token, and for tokens that have no other limit.
       app_token_rate_limits:
         type: str
         default: ""
         description: Rate limits for each token without a rate_limit of its own; empty for app_rate_limits.
-      app_drain_seconds:
+      # BEGIN generated from app/src/holdfast/settings.py by holdfast_cli.dev.declarations
+      app_network_timeout_seconds:
+        type: float
+        default: 1.0
+        description: The total time that a request may wait for nodes. Use several times the slowest round trip between zones.
+      app_max_clock_drift_ms:
         type: int
-        default: 5
-        description: How long a stopping instance keeps serving after it starts failing its readiness check.
+        default: 500
+        description: 'AP: how far another zone''s clock may be ahead before its writes are parked.'
+      app_expiry_grace_seconds:
+        type: int
+        default: 1800
+        description: How long expired keys take memory while all nodes and replicas are up to date, at most `TOMBSTONE_GRACE_SEC`. The inventory
+          accepts 1200 to 86400, because a recovery merges backups up to 15 minutes apart.
+      app_max_staleness_ms:
+        type: int
+        default: 5000
+        description: 'AP: the lag above which reads report `"stale": true`.'
+      app_max_value_bytes:
+        type: int
+        default: 1048576
+        description: The largest value accepted. Large values draw on the memory budgets.
+      app_log_level:
+        type: str
+        default: INFO
+        choices: [DEBUG, INFO, WARNING, ERROR]
+        description: The minimum level of the operational log. The audit log is always on.
       app_circuit_breaker_threshold:
         type: int
         default: 5
-        description: Failed calls that open a node's circuit breaker, provided they are at least half of the calls in the window.
+        description: Failures in the window that open a node's breaker, if at least half of the calls failed.
       app_circuit_breaker_window_seconds:
         type: int
         default: 10
-        description: Window over which the circuit breaker counts failures.
+        description: The sliding window over which a circuit breaker counts failures.
+      app_rate_limits:
+        type: str
+        default: 1000 per hour;100 per minute
+        description: The rate limit of each address without a valid token, and of tokens that have no other limit; or `unlimited`.
+      app_workers:
+        type: int
+        default: 1
+        description: Worker processes per instance, up to 32; one per core gives the most throughput. Allow a core of `app_cpus` and 128 MiB
+          of `app_memory_limit` for each.
+      app_drain_seconds:
+        type: int
+        default: 5
+        description: How long an instance keeps serving after SIGTERM, while `/health` reports `draining`.
       app_audit_pseudonymise:
         type: bool
         default: true
-        description: Whether the audit log holds keyed hashes in place of keys and client addresses.
+        description: Whether the audit log has keyed hashes in place of keys and client addresses.
+      app_outbox_max_bytes:
+        type: int
+        default: 268435456
+        description: The maximum size of a node's queue of AP writes for other zones, as Redis estimates it; at most a quarter of `maxmemory`.
+          A zone that falls further behind needs a full merge.
       app_tfstate:
         type: bool
         default: false
         description: Whether CP mode serves the state backend for OpenTofu and Terraform. While it does, images without the backend are refused.
+      app_failover_detection_seconds:
+        type: int
+        default: 6
+        description: How long the active region must be silent before the standby takes over, 4 to 3600.
+      app_failover_rpo_seconds:
+        type: int
+        default: 300
+        description: The most that a takeover may lose; at least the detection time plus 9.
+      # END generated
       app_monitors:
         type: dict
         default: {}
@@ -161,14 +174,6 @@ argument_specs:
         type: str
         default: ""
         description: The witness as address:port, which also adds the failover agent; empty for none.
-      app_failover_detection_seconds:
-        type: int
-        default: 6
-        description: How long the active region must be silent before the standby takes over; at least 4.
-      app_failover_rpo_seconds:
-        type: int
-        default: 300
-        description: The agent refuses a takeover that could lose more.
       app_only:
         type: list
         elements: str

@@ -48,6 +48,7 @@ def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(
     several = {"app_image": image("a"), "app_workers": 2, "app_expiry_grace_seconds": 3600}
     two = rendered(tmp_path / "two", **several)
     assert (two["settings"]["app_workers"], two["settings"]["app_expiry_grace_seconds"]) == ("2", "3600")
+    assert two["version"] == "aaaaaaaa-1aeb4f"
     recorded = {name: value for name, value in two["settings"].items() if name not in several}
     before = version({"app": image("a")}, since="1", settings={"all": recorded})
     back = rendered(tmp_path / "back", **several | versions.versions_values(before, "one"))
@@ -83,6 +84,13 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
     assert (parsed["version"], parsed["image"]) == ("", image("c"))
     assert parsed["settings"]["app_network_timeout_seconds"] == "1.0" and parsed["settings"]["app_replicas"] == 2
     assert set(parsed["settings"]) <= set(defaults)
+
+
+def test_only_declared_settings_become_variables():
+    service = {"image": "i", "labels": {}, "deploy": {"resources": {"limits": {"cpus": "1", "memory": "1G"}}}}
+    compose = {"x-service": service, "x-settings": {"LISTEN": "[::]:8000", "DRAIN_SEC": "5"}, "services": {}}
+    recorded = app_version.app_version(json.dumps(compose))["settings"]
+    assert recorded.keys() == {"app_drain_seconds", "app_replicas", "app_cpus", "app_memory_limit"}
 
 
 OLD, NEW = ({"app": image(letter), "edge": "edge"} for letter in "ab")
@@ -125,7 +133,7 @@ def test_the_previous_version_is_known_after_an_interrupted_rollout():
 
 def test_per_host_settings_are_preserved():
     made = versions.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
-    assert versions.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **versions.IMPLIED, **TUNED}
+    assert versions.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **app_version.with_defaults(TUNED)}
     assert versions.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 
