@@ -165,7 +165,7 @@ def test_malformed_packets_are_rejected(packet: bytes) -> None:
 @pytest.mark.parametrize("name", ["", "a..b", "a" * 64 + ".example", "k\u00e4se.example"])
 def test_invalid_names_are_rejected(name: str) -> None:
     with pytest.raises(BadReply):
-        query(1, name, 1)
+        query(name, 1)
 
 
 @pytest.mark.parametrize(

@@ -1,13 +1,13 @@
 """The DNS records, queried over UDP and TCP as an outside resolver would."""
 
-import ipaddress
 import json
 import re
-import socket
-import struct
 import subprocess
 import time
 
+import dns.exception
+import dns.message
+import dns.query
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from programs import succeeded
@@ -15,42 +15,19 @@ from regions import last_answer
 
 DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
-TYPES = {"A": 1, "NS": 2, "SOA": 6, "TXT": 16, "AAAA": 28}
 REFUSED, NO_SUCH_NAME = 5, 3
 #: Runs a test against the first name server by default, and against the second only in the long tests.
 ONE_SERVER = pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
 
 
-def exchange(address: str, packet: bytes, tcp: bool) -> bytes:
-    kind = socket.SOCK_STREAM if tcp else socket.SOCK_DGRAM
-    with socket.socket(socket.AF_INET, kind) as link:
-        link.settimeout(3)
-        link.connect((address, 53))
-        if not tcp:
-            link.send(packet)
-            return link.recv(4096)
-        link.sendall(struct.pack(">H", len(packet)) + packet)
-        length = struct.unpack(">H", link.recv(2, socket.MSG_WAITALL))[0]
-        return link.recv(length, socket.MSG_WAITALL)
-
-
 def dns_query(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[int, set[str], int]:
-    """Send a DNS query. Returns (response code, answers as addresses, text or hex, longest TTL)."""
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    question = struct.pack(">6H", 4711, 0, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">2H", TYPES[kind], 1)
-    packet = exchange(address, question, tcp)
-    number, flags, _, answers = struct.unpack(">4H", packet[:8])
-    assert number == 4711
-    at, found, longest = len(question), set(), 0
-    for _ in range(answers):
-        assert packet[at] >= 0xC0
-        this, _, ttl, length = struct.unpack(">2HIH", packet[at + 2 : at + 12])
-        data = packet[at + 12 : at + 12 + length]
-        at, longest = at + 12 + length, max(longest, ttl)
-        if this == TYPES[kind]:
-            readable = {"A": lambda d: str(ipaddress.ip_address(d)), "TXT": lambda d: d[1:].decode()}.get(kind, bytes.hex)
-            found.add(readable(data))
-    return flags & 15, found, longest
+    """Send a DNS query. Returns (response code, answers as text, longest TTL). Raises OSError if the server does not answer."""
+    try:
+        response = (dns.query.tcp if tcp else dns.query.udp)(dns.message.make_query(name, kind, flags=0), address, timeout=3)
+    except dns.exception.Timeout:
+        raise TimeoutError("timed out") from None
+    found = {record.to_text().strip('"') for rrset in response.answer if rrset.rdtype.name == kind for record in rrset}
+    return response.rcode(), found, max((rrset.ttl for rrset in response.answer), default=0)
 
 
 def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedProcess[str]:
@@ -59,9 +36,7 @@ def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedPro
     if not (tmp_path / "group_vars").exists():
         (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     task = {"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}
-    show = {
-        "ansible.builtin.debug": {"msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"}
-    }
+    show = {"ansible.builtin.debug": {"msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"}}
     playbook.write_text(json.dumps([{"hosts": host, "gather_facts": False, "become": True, "tasks": [task, show]}]))
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
     environment = USERS_ENVIRONMENT | {"ANSIBLE_ROLES_PATH": str(ROOT / "roles")}

@@ -34,7 +34,7 @@ class Peer:
             except OSError:
                 return
             with link:
-                question = MODULE.receive(link, struct.unpack(">H", MODULE.receive(link, 2))[0])
+                question = link.recv(int.from_bytes(link.recv(2, socket.MSG_WAITALL)), socket.MSG_WAITALL)
                 assert question[12:].startswith(b"\x05epoch\x02kv\x07example\0")
                 self.queries += 1
                 link.sendall(self.answer(question))
@@ -94,7 +94,9 @@ def test_a_peer_that_hangs_does_not_block_startup(peer, monkeypatch):
         assert may_start(LOOPBACK)
 
 
-@pytest.mark.parametrize(("field", "value"), [("text", "rubbish"), ("text", "west four"), ("kind", 1), ("code", 5)])
+@pytest.mark.parametrize(
+    ("field", "value"), [("text", "rubbish"), ("text", "west four"), ("kind", 1), ("code", 5), ("answer", lambda _: b"")]
+)
 def test_an_invalid_answer_does_not_block_startup(peer, monkeypatch, field, value):
     monkeypatch.setattr(MODULE, "PATIENCE_SEC", 0.3)
     peer.text = "west 4"

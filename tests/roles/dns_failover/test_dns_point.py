@@ -51,6 +51,7 @@ class Servers:
         self.place = place
         role = place / "roles/dns_failover"
         shutil.copytree(ROOT / "roles/dns_failover", role)
+        (role / "action_plugins/dns_failover_ask.py").unlink()
         (role / "library/dns_failover_ask.py").write_text(ASK)
         module = role / "library/dns_failover_serve.py"
         text = module.read_text().replace('Path("/etc/gdnsd")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "gdnsd"')

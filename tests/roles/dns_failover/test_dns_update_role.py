@@ -32,7 +32,7 @@ class Play:
         self.server, self.place = server, server.place
         role = self.place / "roles/dns_failover"
         shutil.copytree(ROOT / "roles/dns_failover", role)
-        for module in ("ask", "update"):  # avoid port 53, where this machine may run a name server
+        for module in ("exchange", "update"):  # avoid port 53, where this machine may run a name server
             path = role / f"library/dns_failover_{module}.py"
             text = path.read_text()
             assert '"default": 53}' in text

@@ -1,22 +1,25 @@
 """A minimal DNS client that queries given servers and caches answers for their TTL, like a caching resolver.
 
-It implements only what the probe needs from RFC 1035: A and AAAA over UDP, with single-packet responses.
+It asks for A and AAAA records over UDP. Unlike dns.resolver, it uses connected sockets, so a closed port fails at once
+and adds no timeout to a measured outage.
 """
 
 from __future__ import annotations
 
 import ipaddress
-import secrets
 import socket
-import struct
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+import dns.exception
+import dns.flags
+import dns.message
+import dns.rcode
+from dns.rdatatype import AAAA, A, RdataType
+
 #: The timeout per server, for the A and AAAA queries together.
 TIMEOUT_SEC = 1.0
-_A, _AAAA, _IN = 1, 28, 1
-_RESPONSE, _TRUNCATED, _CODE, _NO_SUCH_NAME = 0x8000, 0x0200, 0x000F, 3
 
 
 class BadReply(Exception):
@@ -83,9 +86,8 @@ def ask(server: NameServer, host: str) -> tuple[list[str], int]:
     ttls: list[int] = []
     with socket.socket(socket.AF_INET6 if ":" in server.address else socket.AF_INET, socket.SOCK_DGRAM) as link:
         link.connect((server.address, server.port))  # ignore packets from other senders
-        for kind in (_A, _AAAA):
-            number = secrets.randbelow(65536)
-            request = query(number, host, kind)
+        for kind in (A, AAAA):
+            request = query(host, kind)
             link.send(request)
             while True:
                 left = deadline - time.monotonic()
@@ -101,49 +103,26 @@ def ask(server: NameServer, host: str) -> tuple[list[str], int]:
     return found, min(ttls, default=0)
 
 
-def query(number: int, host: str, kind: int) -> bytes:
+def query(host: str, kind: RdataType) -> bytes:
     """Build a query packet. Raises BadReply if the name is invalid."""
+    if not host or not host.isascii():
+        raise BadReply("the name is empty or not in ASCII")
     try:
-        labels = [label.encode("ascii") for label in host.removesuffix(".").split(".")]
-    except UnicodeEncodeError:
-        raise BadReply("the name is not in ASCII") from None
-    if not all(0 < len(label) < 64 for label in labels):
-        raise BadReply("the name has an empty or overlong label")
-    name = b"".join(bytes([len(label)]) + label for label in labels)
-    # Set "recursion desired", in case the server is a recursive resolver.
-    return struct.pack(">6H", number, 0x0100, 1, 0, 0, 0) + name + b"\0" + struct.pack(">2H", kind, _IN)
+        return dns.message.make_query(host, kind).to_wire()
+    except dns.exception.DNSException as error:
+        raise BadReply(str(error)) from None
 
 
-def reply(packet: bytes, kind: int) -> list[tuple[str, int]]:
+def reply(packet: bytes, kind: RdataType) -> list[tuple[str, int]]:
     """Parse a DNS response into (address, TTL) for each record of type ``kind``; [] for NXDOMAIN. Raises BadReply."""
     try:
-        _number, flags, questions, answers = struct.unpack_from(">4H", packet)
-        if not flags & _RESPONSE or flags & _TRUNCATED:
-            raise BadReply("the DNS response is invalid or truncated")
-        if flags & _CODE == _NO_SUCH_NAME:
-            return []
-        if flags & _CODE:
-            raise BadReply(f"the DNS server returned error {flags & _CODE}")
-        at = 12
-        for _ in range(questions):
-            at = _after_name(packet, at) + 4
-        found = []
-        for _ in range(answers):
-            at = _after_name(packet, at)
-            this, _class, ttl, length = struct.unpack_from(">2HIH", packet, at)
-            data = packet[at + 10 : at + 10 + length]
-            at += 10 + length
-            if this == kind:
-                found.append((str(ipaddress.ip_address(data)), ttl))
-    except (struct.error, IndexError, ValueError):
+        response = dns.message.from_wire(packet)
+    except dns.exception.DNSException:
         raise BadReply("malformed DNS response") from None
-    return found
-
-
-def _after_name(packet: bytes, at: int) -> int:
-    """The offset after a name, which ends with an empty label or a compression pointer."""
-    while packet[at]:
-        if packet[at] >= 0xC0:
-            return at + 2
-        at += packet[at] + 1
-    return at + 1
+    if not response.flags & dns.flags.QR or response.flags & dns.flags.TC:
+        raise BadReply("the DNS response is invalid or truncated")
+    if response.rcode() == dns.rcode.NXDOMAIN:
+        return []
+    if response.rcode():
+        raise BadReply(f"the DNS server returned {dns.rcode.to_text(response.rcode())}")
+    return [(record.address, rrset.ttl) for rrset in response.answer if rrset.rdtype == kind for record in rrset]
