@@ -158,7 +158,7 @@ class Fleet:
 
     def play(self, *entries: str, limit: str = "all", check: bool = False, **variables: object) -> str:
         """Run role entry points such as `pki/main`, and return the output."""
-        for source in (path for role in ("pki", "acme") for path in (ROOT / "roles" / role).glob("*/*") if path.is_file()):
+        for source in (path for role in ("_common", "pki", "acme") for path in (ROOT / "roles" / role).glob("*/*") if path.is_file()):
             copy = self.place / source.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             if source.suffix != ".py":

@@ -7,11 +7,11 @@ import contextlib
 import fcntl
 import os
 import re
-import tempfile
 import time
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.holdfast_textfile import write
 
 DOCUMENTATION = """
 module: drill_metrics
@@ -92,17 +92,7 @@ def land(directory: Path, incoming: str) -> bool:
         merged = merge(existing, incoming, time.time())
         if merged == existing:
             return False
-        handle, new = tempfile.mkstemp(prefix=f".{FILE}.", dir=directory)  # the collector reads *.prom only
-        try:
-            with os.fdopen(handle, "w") as out:
-                out.write(merged)
-                out.flush()
-                os.fsync(out.fileno())
-            Path(new).chmod(0o644)
-            Path(new).replace(path)
-        except OSError:
-            Path(new).unlink(missing_ok=True)
-            raise
+        write(path, merged)
     return True
 
 

@@ -78,7 +78,9 @@ def test_each_metric_has_one_header_followed_by_its_series(tmp_path):
 
 
 def start_module(directory, published):
-    process = subprocess.Popen([ROOT / ".venv/bin/python", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    shared = f"import ansible.module_utils as utils; utils.__path__.append({str(ROOT / 'roles/_common/module_utils')!r})"
+    run = f"{shared}; import runpy; runpy.run_path({str(MODULE)!r}, run_name='__main__')"
+    process = subprocess.Popen([ROOT / ".venv/bin/python", "-c", run], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     process.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": {"directory": str(directory), "text": published}}))
     process.stdin.close()
     return process

@@ -84,6 +84,7 @@ class Chain:
         )
         for name in ("monitoring.a1", "monitoring.ops1", "registry.ops1", "registry.a1"):
             certificate(place, name)
+        shutil.copy(ROLE.parent / "_common/module_utils/holdfast_textfile.py", place)
         for name in ("send", "collect"):
             text = (ROLE / f"files/holdfast-logs-{name}").read_text()
             for original, replacement in {
@@ -109,7 +110,7 @@ class Chain:
     def _start(self, name: str, certificate_name: str, settings: dict[str, Any]) -> None:
         shutil.copytree(self.place / certificate_name, self.place / name, dirs_exist_ok=True)
         (self.place / name / "settings.json").write_text(json.dumps(settings))
-        self.processes.start(name, "python3", "-I", self.place / f"holdfast-logs-{name}")
+        self.processes.start(name, "python3", "-Es", self.place / f"holdfast-logs-{name}")
 
     def write(self, count: int, **fields: Any) -> None:
         with self.log.open("a") as file:

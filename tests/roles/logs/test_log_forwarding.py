@@ -26,7 +26,7 @@ class Forwarding:
     def start(self, **settings) -> None:
         usual = {"name": "a1", "host": "127.0.0.1", "port": self.host.port, "ca": (self.place / "ca.pem").read_text()}
         (self.place / "forward.json").write_text(json.dumps(usual | {"hides_addresses": True} | settings))
-        self.processes.start("forward", "python3", "-I", self.place / "holdfast-logs-send", "forward")
+        self.processes.start("forward", "python3", "-Es", self.place / "holdfast-logs-send", "forward")
 
     def start_receiver(self, authentication="anon") -> None:
         config = RECEIVER.format(place=self.place, tls=self.place / "registry.ops1", port=self.host.port, authentication=authentication)
