@@ -150,7 +150,7 @@ class Lock:
                 failure = LockRateLimited(f"{timed_out}: {limited}", limited.code)
                 failure.retry_after, failure.limits = limited.retry_after, limited.limits
                 raise failure
-            pause = random.uniform(0.75, 1) * min(max((now - started) / 2, MIN_POLL_SECONDS), self._poll)
+            pause = random.uniform(0.75, 1) * min(max((now - started) / 2, MIN_POLL_SECONDS), self._poll)  # noqa: S311 - jitter
             time.sleep(min(deadline - now, pause + (limited.retry_after if limited else 0)))
 
     def _take_if_free(self, deadline: float) -> str:

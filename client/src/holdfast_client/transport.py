@@ -99,7 +99,7 @@ class Transport:
 
 def backoff(failures: int) -> float:
     """Seconds to wait: exponential with jitter."""
-    return random.uniform(0.5, 1) * min(MAX_BACKOFF_SECONDS, 0.01 * 2.0 ** min(failures, 10))
+    return random.uniform(0.5, 1) * min(MAX_BACKOFF_SECONDS, 0.01 * 2.0 ** min(failures, 10))  # noqa: S311 - jitter
 
 
 def _checked(response: Response, url: str) -> Response:

@@ -77,7 +77,7 @@ SECONDS, TRIES = 5.0, 4
 MODES, TYPES = ("cp", "ap"), ("A", "AAAA")
 #: The record types that an update replaces for the names cp and ap. The values never occur in a real zone, so an update that deletes them
 #: tests authorization without changing anything.
-DUMMY_RECORDS = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}
+DUMMY_RECORDS = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}  # noqa: S104 - a record, not a listener
 CONFLICT_FIX = "write it to the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
 Records = dict[str, dict[str, tuple[int, list[str]]]]
 
