@@ -53,7 +53,7 @@ AREAS = {
     "roles/acme": "acme",
     f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
     f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",
-    "roles/redis_node": "node_faults restore_node",
+    f"{LIB}/redis_nodes.py {LIB}/results.py roles/redis_node roles/_common/library/redis_node_facts.py": "node_faults restore_node",
     "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": "change_zones replace_host",
     f"{LIB}/topology.py roles/network roles/firewall": "cloud",
     f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "recover",

@@ -24,7 +24,7 @@ def with_defaults(recorded: Mapping[str, Any]) -> dict[str, Any]:
 def app_version(compose_file: str) -> dict[str, Any]:
     """Returns {version, image, tfstate, settings: {variable: value}}, or {} without a file. ``version`` is "" in older files."""
     compose = yaml.safe_load(compose_file) if compose_file.strip() else None
-    if not compose:
+    if not compose or not compose["services"]:  # role docker_engine writes a placeholder without services
         return {}
     service = compose["x-service"]
     limits = service["deploy"]["resources"]["limits"]

@@ -4,10 +4,7 @@ __exporters_allowed: >-
 
 # redis_exporter looks up each node's password by its target URL.
 __exporters_passwords: >-
-  {%- set found = {} -%}
-  {%- for node in exporters_nodes -%}
-  {%- set _ = found.update({'rediss://metrics@' ~ node.address ~ ':' ~ node.port: exporters_redis_password}) -%}
-  {%- endfor -%}
-  {{ found }}
+  {{ dict(exporters_nodes | map(attribute='address') | zip(exporters_nodes | map(attribute='port')) | map('join', ':')
+          | map('regex_replace', '^', 'rediss://metrics@') | product([exporters_redis_password])) }}
 # Changes with any password, so that Compose recreates the container, which reads passwords only at startup.
 __exporters_hash: "{{ __exporters_passwords | to_json | hash('sha256') }}"
