@@ -1,11 +1,12 @@
 from __future__ import annotations
 
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from backups import Backups
-from cluster import Cluster
+from cluster import SRC, USUAL, Cluster
 from restored import Restorable
 from two_regions import Regions
 
@@ -73,3 +74,11 @@ def backups(backed_up: Cluster, tmp_path: Path) -> Backups:
     for key in client.keys("cp:*"):
         client.delete(key)
     return Backups(backed_up, tmp_path / "store")
+
+
+@pytest.fixture
+def older(tmp_path: Path) -> dict[str, object]:
+    """Keyword arguments that make ``run`` start release 76714929."""
+    archive = subprocess.check_output(["git", "archive", "76714929", "app/src"], cwd=SRC.parents[1])
+    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
+    return {"launch": USUAL, "PYTHONPATH": str(tmp_path / "app/src")}

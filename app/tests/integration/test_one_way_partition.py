@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import json
-import subprocess
 import time
 
 import pytest
-from cluster import SRC, USUAL, free_port, wait_for
+from cluster import free_port, wait_for
 from two_regions import NAMES
 from witnessed import acknowledged, client, more, running
 
@@ -18,14 +17,6 @@ OVERDUE_SEC = 10
 @pytest.fixture
 def world(tmp_path):
     yield from running(tmp_path)
-
-
-@pytest.fixture
-def older(tmp_path):
-    """Keyword arguments that make ``run`` start an older release, which uses leases but does not report losing one."""
-    archive = subprocess.check_output(["git", "archive", "76714929", "app/src"], cwd=SRC.parents[1])
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
-    return {"launch": USUAL, "PYTHONPATH": str(tmp_path / "app/src")}
 
 
 def cut(*paths):
@@ -117,6 +108,7 @@ def test_one_worker_with_a_lease_prevents_a_takeover(world, older, release, rout
 
 @pytest.mark.long
 def test_a_lost_lease_in_an_older_release_triggers_no_takeover(world, older):
+    """The older release uses leases, but does not report losing one."""
     app = world.west.run("serve", "cp", **older)
     world.arm()
     cut_outbound(world)

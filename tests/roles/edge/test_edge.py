@@ -52,11 +52,14 @@ class Service(http.server.BaseHTTPRequestHandler):
 
 
 class Resolver(socketserver.BaseRequestHandler):
-    """A DNS server that resolves every name to 127.0.0.1."""
+    """A DNS server that resolves every name to 127.0.0.1, or returns NXDOMAIN while `server.gone` is set."""
 
     def handle(self) -> None:
         query, sender = self.request
         end = query.index(b"\0", 12) + 5
+        if getattr(self.server, "gone", False):
+            sender.sendto(query[:2] + b"\x81\x83\0\1\0\0\0\0\0\0" + query[12:end], self.client_address)
+            return
         wants_ipv4 = query[end - 4 : end - 2] == b"\0\1"
         response = b"\xc0\x0c\0\1\0\1\0\0\0\1\0\4\x7f\0\0\1" if wants_ipv4 else b""
         sender.sendto(query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + response, self.client_address)
@@ -138,6 +141,18 @@ def test_the_edge_serves_without_dockers_dns_and_reports_a_dropped_write_as_outc
     while time.monotonic() < gone + DNS_HOLD_SECONDS + 4:
         assert edge.get(edge.client()).status == 200, edge.log.read_text()
         time.sleep(1)
+
+
+def test_reads_use_keep_alive_again_after_a_container_was_recreated(edge):
+    edge, names = edge
+    names.gone = True
+    until(lambda: edge.get(edge.client()).status == 503, edge.log, seconds=30)
+    names.gone = False
+    edge.wait_until_ready()
+    client = edge.client()
+    client.request("HEAD", "/read/key")
+    client.getresponse()
+    assert edge.logged("HEAD")["backend"] == "cp_reads"
 
 
 def test_metrics_report_ready_instances_and_request_timings(edge):

@@ -1,6 +1,6 @@
 """Accepts connections and runs each on a reusable greenlet.
 
-The edge opens a connection for every request. gevent's StreamServer creates a socket object, a greenlet with a new
+The edge opens a connection for every write. gevent's StreamServer creates a socket object, a greenlet with a new
 stack and a pool entry for each, which took a fifth of a worker's CPU.
 """
 

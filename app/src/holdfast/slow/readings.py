@@ -12,8 +12,11 @@ from .figures import Metrics
 
 LATENCY = "app_request_latency_seconds"
 RUNNING = "app_requests_running"
-#: The backends with the local zone's app instances. The others forward to other zones.
-LOCAL_BACKENDS = ("cp_zone", "ap_zone")
+#: The backends whose checks decide which local instances are ready, and all that send requests to those instances.
+ZONE_BACKENDS = ("cp_zone", "ap_zone")
+LOCAL_BACKENDS = (*ZONE_BACKENDS, "cp_reads", "ap_reads")
+#: A server's averages never expire, so they are ignored once it has been unused for this long.
+UNUSED_SEC = 60
 #: HAProxy averages these times over the last 1024 requests.
 _EDGE = {"queue": "queue", "connect": "connect", "response": "response", "total": "total"}
 
@@ -34,13 +37,13 @@ def replica(before: str, after: str) -> Metrics:
 def edge(text: str) -> tuple[Metrics, set[str]]:
     """From HAProxy's metrics: the worst times among the zone's app instances, and the names of the ready ones."""
     ready, seen = set(), dict.fromkeys(_EDGE, 0.0)
-    for name, labels, value in _samples(text):
-        if labels.get("proxy") not in LOCAL_BACKENDS:
-            continue
-        if name == "haproxy_server_status" and labels["state"] == "UP" and value == 1:
+    local = [(name, labels, value) for name, labels, value in _samples(text) if labels.get("proxy") in LOCAL_BACKENDS]
+    unused = [labels for name, labels, value in local if name.endswith("_last_session_seconds") and value > UNUSED_SEC]
+    for name, labels, value in local:
+        if name == "haproxy_server_status" and labels["proxy"] in ZONE_BACKENDS and labels["state"] == "UP" and value:
             ready.add(labels["server"])
         for figure in _EDGE:
-            if name == f"haproxy_server_{figure}_time_average_seconds":
+            if name == f"haproxy_server_{figure}_time_average_seconds" and labels not in unused:
                 seen[figure] = max(seen[figure], 1000 * value)
     return (seen if text else {}), ready
 

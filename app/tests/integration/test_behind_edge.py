@@ -1,0 +1,156 @@
+"""Real app instances behind a real HAProxy with the edge's configuration: connection reuse, retries and rollouts."""
+
+import csv
+import os
+import signal
+import socket
+import subprocess
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.request import urlopen
+
+import jinja2
+import pytest
+import yaml
+from cluster import SRC, App, free_port, wait_for
+from edge_config import on_loopback
+
+from holdfast.slow import readings
+
+ROOT = SRC.parents[1]
+TO_FIRST = {"Cookie": "HOLDFAST_REPLICA=a-cp-1"}
+
+
+class Zone:
+    """An edge without TLS, and its two CP instances. Requests go to the edge."""
+
+    request, read, write = App.request, App.read, App.write
+
+    def __init__(self, cluster, directory):
+        self.cluster, self.directory, self.apps, self.edge = cluster, directory, {}, None
+        self.listen = {number: f"127.0.0.1:{free_port()}" for number in (1, 2)}
+        variables = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text())
+        variables |= {"edge_zone": "a", "edge_maxconn": 100, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
+        template = jinja2.Template((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text(), trim_blocks=True)
+        addresses = {name: f"127.0.0.1:{free_port()}" for name in ("app_ap_1:8000", "app_ap_2:8000", "127.0.0.11:53")}
+        addresses |= {f"app_cp_{number}:8000": address for number, address in self.listen.items()}
+        config, ports = on_loopback(template.render(variables), directory, addresses, free_port)
+        (directory / "edge.cfg").write_text(config.replace(f" ssl crt {directory}/tls/tls.crt alpn h2,http/1.1", ""))
+        self.port, self.metrics_port = ports[5001], ports[8405]
+
+    def start_edge(self):
+        command = [ROOT / ".venv/bin/haproxy", "-db", "-f", self.directory / "edge.cfg"]
+        with (self.directory / "edge.log").open("w") as log:
+            self.edge = subprocess.Popen(command, stdout=log, stderr=log)
+        wait_for("the edge listens", self.stats)
+
+    def replace(self, number, **settings):
+        if number in self.apps:
+            self.apps[number].stop()
+        settings |= {"LISTEN": self.listen[number], "AUDIT_PSEUDONYMISE": "off", "NETWORK_TIMEOUT_SEC": "5"}
+        self.apps[number] = self.cluster.run("serve", **settings)
+        wait_for("the instance is ready", self.apps[number].ready)
+        if self.edge:
+            wait_for("the edge uses it", lambda: self.stats()["cp_zone", f"app_cp_{number}"]["status"] == "UP")
+
+    def stats(self):
+        with socket.socket(socket.AF_UNIX) as admin:
+            if admin.connect_ex(str(self.directory / "admin.sock")):
+                return {}
+            admin.sendall(b"show stat\n")
+            return {(row["# pxname"], row["svname"]): row for row in csv.DictReader(admin.makefile())}
+
+    def total(self, field):
+        """The sum of one of HAProxy's counters over all backends."""
+        return sum(int(row[field]) for (_, server), row in self.stats().items() if server == "BACKEND")
+
+    def commits(self):
+        return [entry for app in self.cluster.apps for entry in app.entries() if entry["event"] == "CP_COMMIT"]
+
+
+@contextmanager
+def running(cluster, directory, **settings):
+    zone = Zone(cluster, directory)
+    for number in zone.listen:
+        zone.replace(number, **settings)
+    try:
+        zone.start_edge()
+        yield zone
+    finally:
+        zone.edge.kill()
+        zone.edge.wait()
+
+
+@pytest.fixture(scope="module")
+def zone(shared, tmp_path_factory):
+    with running(shared, tmp_path_factory.mktemp("edge")) as zone:
+        yield zone
+
+
+def test_only_reads_without_a_body_reuse_connections(zone):
+    for _ in range(10):
+        assert zone.read("absent").status == 404
+    reused = zone.total("reuse")
+    assert reused >= 5
+    for method in ("POST", "PUT", "DELETE", "LOCK", "UNLOCK") * 2:
+        assert zone.request(method, "/v1/kv/reuse").status < 500
+    assert zone.request("GET", "/read/absent", b"body").status == 404
+    assert zone.total("reuse") == reused
+
+
+def test_slow_reports_the_timings_of_reads_until_they_are_outdated(zone, monkeypatch):
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(zone.read, ["absent"] * 20))
+    with urlopen(f"http://127.0.0.1:{zone.metrics_port}/metrics?scope=server") as response:
+        text = "".join(line for line in map(bytes.decode, response) if "cp_reads" in line or "_status" in line)
+    timings, ready = readings.edge(text)
+    assert timings["total"] > 0
+    assert ready >= {"app_cp_1", "app_cp_2"}
+    monkeypatch.setattr(readings, "UNUSED_SEC", -1)
+    assert readings.edge(text)[0]["total"] == 0
+
+
+def test_when_an_instance_dies_a_read_is_retried_and_a_write_is_not(zone):
+    assert zone.write("crash", "before").status == zone.read("crash", headers=TO_FIRST).status == 200
+    master = zone.apps[1].process.pid
+    worker = int(Path(f"/proc/{master}/task/{master}/children").read_text())
+    os.kill(worker, signal.SIGSTOP)
+    with ThreadPoolExecutor() as pool:
+        try:
+            read = pool.submit(zone.read, "crash", headers=TO_FIRST)
+            write = pool.submit(zone.write, "crash", "after", headers=TO_FIRST)
+            wait_for("both are in flight", lambda: zone.total("scur") == 2)
+        finally:
+            for pid in (master, worker):
+                os.kill(pid, signal.SIGKILL)
+    zone.replace(1)
+    assert (write.result().status, write.result().code) == (502, "outcome_unknown")
+    assert read.result().json["value"] == zone.read("crash").json["value"] == "before"
+
+
+@pytest.mark.long
+def test_a_rollout_from_76714929_and_its_rollback_fail_no_request(cluster, older, tmp_path_factory):
+    done, written = threading.Event(), Counter()
+
+    def client(key, headers):
+        while not done.wait(0.02):
+            written[key] += 1
+            assert zone.write(key, str(written[key]), headers=headers).status == 200
+            assert zone.read(key, headers=headers).json["value"] == str(written[key])
+
+    with (
+        running(cluster, tmp_path_factory.mktemp("edge"), DRAIN_SEC="5", **older) as zone,
+        ThreadPoolExecutor() as pool,
+    ):
+        clients = [pool.submit(client, "free", {}), pool.submit(client, "sticky", TO_FIRST)]
+        try:
+            for number, release in [(1, {}), (2, {}), (1, older), (2, older)]:
+                zone.replace(number, DRAIN_SEC="5", **release)
+        finally:
+            done.set()
+        for finished in clients:
+            finished.result()
+    assert Counter(entry["key"] for entry in zone.commits()) == written
