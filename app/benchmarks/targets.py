@@ -82,9 +82,8 @@ class System(ABC):
         per_zone = yaml.safe_load((self.source / "roles/app/defaults/main.yml").read_text())["app_replicas"]
         return int(per_zone) * (3 if self.round_trip_ms else 1)
 
-    def _edge_config(self) -> str:
-        given = {"edge_zone": "a", "edge_replicas": self._replicas()}
-        return render(self.source / "roles/edge", "haproxy.cfg.j2", **given)
+    def _edge_config(self, replicas: int) -> str:
+        return render(self.source / "roles/edge", "haproxy.cfg.j2", edge_zone="a", edge_replicas=replicas)
 
     def _start_edge(self, config: str, addresses: Mapping[str, str]) -> dict[str, int]:
         """Start HAProxy and return the port of each mode.
@@ -113,7 +112,10 @@ class Holdfast(System):
     def start(self) -> dict[str, Operation]:
         nodes = {f"db_g{number}": free_port() for number in (1, 2, 3)}
         self._start_nodes(nodes)
-        ports = self._start_edge(self._edge_config(), self._start_service(nodes))
+        config = self._edge_config(self._replicas())
+        ports = self._start_edge(config, self._start_service(nodes))
+        if "backend cp_writes" in config:  # older checkouts have no Unix sockets
+            self.processes.wait_for("edge", partial(self._uses_sockets, ports["cp"]))
         headers = {"Authorization": f"Bearer {TOKEN}"}
         writes = [request("POST", f"/write/{key}", headers, VALUE) for key in KEYS]
         reads = [request("GET", f"/read/{key}", headers) for key in KEYS]
@@ -144,6 +146,11 @@ class Holdfast(System):
         writes = sum(count for name, count in sent.items() if not name.endswith("read"))
         if audited != writes:
             raise BenchmarkError(f"{writes} writes were acknowledged, but the audit log has {audited}")
+
+    def _uses_sockets(self, port: int) -> bool:
+        """Whether the edge has switched writes from TCP to the Unix sockets. Probes with a write without a token."""
+        _json(port, "POST", "/write/probe", ssl.create_default_context(cafile=self.ca))
+        return '"backend":"cp_writes"' in self.processes.log("edge").read_text()
 
     def _start_nodes(self, nodes: Mapping[str, int]) -> None:
         role = self.source / "roles/redis_node"
@@ -226,6 +233,7 @@ class Holdfast(System):
     def _environment(self, service: Mapping[str, Any]) -> dict[str, str]:
         settings = service["environment"].items()
         env = {name: str(value).replace("/etc/holdfast/tls", str(self.tls)) for name, value in settings}
+        env = {name: value.replace("/run/holdfast", str(self.directory)) for name, value in env.items()}
         if self._workers:
             env["WORKERS"] = str(self._workers)
         return env | {
@@ -291,7 +299,7 @@ class Etcd(System):
         In one zone requests go to the leader, which saves etcd a hop. Its connections are always reused, even if the
         edge closes those to Holdfast, as each would cost a TLS handshake.
         """
-        config = re.sub(r"(?m)^ +server \S+ app_\w+:8000 .*\n", "", self._edge_config())
+        config = self._edge_config(replicas=0)
         # Make the edge count etcd's servers: if it finds no servers, it closes every client's connection.
         config = config.replace("acl serving nbsrv(cp_zone)", "acl serving nbsrv(etcd)")
         config = config.replace("option http-server-close", "option http-keep-alive")

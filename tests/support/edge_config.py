@@ -11,7 +11,8 @@ LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
 def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free_port: Callable[[], int]) -> tuple[str, dict[int, int]]:
     """Replace addresses, ports and paths, and nothing else. Returns the configuration and {container's port: port on 127.0.0.1}.
 
-    `addresses` maps the `host:port` of every other container to its replacement. `directory` stands for /etc/haproxy and /run/haproxy.
+    `addresses` maps the `host:port` of every other container to its replacement. `directory` stands for /etc/haproxy, /run/haproxy
+    and /run/holdfast.
     """
     ports = {int(port): free_port() for port in re.findall(rf"(?m)^\s*bind {LOCAL}", config)}
     config = re.sub(rf"(?<=\s){LOCAL}", lambda found: f"127.0.0.1:{ports[int(found[1])]}" if int(found[1]) in ports else found[0], config)
@@ -20,4 +21,4 @@ def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free
         config = config.replace(f" {address}", f" {replacement}")
     # Give abstract sockets a unique prefix, because the whole network namespace shares their names.
     config = config.replace("abns@", f"abns@{min(ports.values())}-")
-    return re.sub(r"/(etc|run)/haproxy\b", str(directory), config), ports
+    return re.sub(r"/(etc/haproxy|run/haproxy|run/holdfast)\b", str(directory), config), ports

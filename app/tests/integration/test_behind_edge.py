@@ -1,4 +1,4 @@
-"""Real app instances behind a real HAProxy with the edge's configuration: connection reuse, retries and rollouts."""
+"""Real app instances behind a real HAProxy with the edge's configuration: keep-alive, Unix sockets and rollouts."""
 
 import csv
 import os
@@ -8,14 +8,15 @@ import subprocess
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 from urllib.request import urlopen
 
 import jinja2
 import pytest
 import yaml
-from cluster import SRC, App, free_port, wait_for
+from cluster import SRC, TOKENS, App, free_port, wait_for
 from edge_config import on_loopback
 
 from holdfast.slow import readings
@@ -27,7 +28,7 @@ TO_FIRST = {"Cookie": "HOLDFAST_REPLICA=a-cp-1"}
 class Zone:
     """An edge without TLS, and its two CP instances. Requests go to the edge."""
 
-    request, read, write = App.request, App.read, App.write
+    request, read, write, delete = App.request, App.read, App.write, App.delete
 
     def __init__(self, cluster, directory):
         self.cluster, self.directory, self.apps, self.edge = cluster, directory, {}, None
@@ -50,6 +51,7 @@ class Zone:
     def replace(self, number, **settings):
         if number in self.apps:
             self.apps[number].stop()
+        settings.setdefault("LISTEN_SOCKET", str(self.directory / f"app_cp_{number}.sock"))
         settings |= {"LISTEN": self.listen[number], "AUDIT_PSEUDONYMISE": "off", "NETWORK_TIMEOUT_SEC": "5"}
         self.apps[number] = self.cluster.run("serve", **settings)
         wait_for("the instance is ready", self.apps[number].ready)
@@ -66,6 +68,12 @@ class Zone:
     def total(self, field):
         """The sum of one of HAProxy's counters over all backends."""
         return sum(int(row[field]) for (_, server), row in self.stats().items() if server == "BACKEND")
+
+    def uses_sockets(self):
+        """Send a write, and return whether it went to a Unix socket."""
+        before = self.stats()["cp_writes", "BACKEND"]["stot"]
+        assert self.delete("probe").status == 200
+        return self.stats()["cp_writes", "BACKEND"]["stot"] != before
 
     def commits(self):
         return [entry for app in self.cluster.apps for entry in app.entries() if entry["event"] == "CP_COMMIT"]
@@ -85,9 +93,49 @@ def running(cluster, directory, **settings):
 
 
 @pytest.fixture(scope="module")
-def zone(shared, tmp_path_factory):
+def shared_zone(shared, tmp_path_factory):
     with running(shared, tmp_path_factory.mktemp("edge")) as zone:
         yield zone
+
+
+@pytest.fixture
+def zone(shared_zone):
+    wait_for("writes use the sockets", shared_zone.uses_sockets, pause=0.2)
+    return shared_zone
+
+
+@pytest.mark.parametrize("size", [1, 1_000_000], ids=["fast path", "full parser"])
+def test_a_write_on_the_socket_is_audited_with_the_address_that_the_edge_saw(zone, size):
+    headers = {"Authorization": f"Bearer {TOKENS['boss']}", "X-Forwarded-For": "127.0.0.9", "SCRIPT_NAME": "/write"}
+    if size == 1:
+        del headers["SCRIPT_NAME"]
+    with closing(HTTPConnection("127.0.0.1", zone.port, source_address=("127.0.0.7", 0))) as connection:
+        connection.request("POST", f"/write/size{size}", b"v" * size, headers)
+        assert connection.getresponse().status == 200
+    assert [entry["client"] for entry in zone.commits() if entry["key"] == f"size{size}"] == ["127.0.0.7"]
+
+
+def test_a_draining_instance_still_accepts_on_its_socket(shared, tmp_path):
+    app = shared.run("serve", LISTEN_SOCKET=str(tmp_path / "s"), DRAIN_SEC="20")
+    wait_for("the instance is ready", app.ready)
+    app.process.terminate()
+    wait_for("it drains", lambda: not app.ready())
+    with socket.socket(socket.AF_UNIX) as client:
+        client.connect(str(tmp_path / "s"))
+        client.sendall(b"GET /health/live HTTP/1.0\r\n\r\n")
+        assert client.recv(1000).split()[1] == b"200"
+    os.kill(app.process.pid, signal.SIGQUIT)
+
+
+def test_instances_without_a_socket_get_their_writes_over_tcp(shared, tmp_path_factory):
+    directory = tmp_path_factory.mktemp("edge")
+    with running(shared, directory, LISTEN_SOCKET=str(directory / "missing/socket")) as zone:
+        assert not zone.uses_sockets()  # before the first health check
+        assert "SOCKET_UNAVAILABLE" in {entry["event"] for entry in zone.apps[1].entries()}
+        zone.replace(2)
+        wait_for("one socket is up", lambda: zone.stats()["cp_writes", "app_cp_2"]["check_status"] == "L7OK")
+        served = {zone.write("mixed", "v").headers["Set-Cookie"] for _ in range(6)}
+        assert len(served) == 2
 
 
 def test_only_reads_without_a_body_reuse_connections(zone):
@@ -149,8 +197,10 @@ def test_a_rollout_from_76714929_and_its_rollback_fail_no_request(cluster, older
         try:
             for number, release in [(1, {}), (2, {}), (1, older), (2, older)]:
                 zone.replace(number, DRAIN_SEC="5", **release)
+                if (number, release) == (2, {}):
+                    wait_for("writes use the sockets", zone.uses_sockets, pause=0.2)
         finally:
             done.set()
         for finished in clients:
             finished.result()
-    assert Counter(entry["key"] for entry in zone.commits()) == written
+    assert Counter(entry["key"] for entry in zone.commits() if entry["key"] != "probe") == written

@@ -55,6 +55,15 @@
     mode: "0755"
   when: app_witness != ''
 
+# The group is the edge's. Not under /run, where Docker would recreate it for root after a reboot.
+- name: Create the directory for the instances' Unix sockets
+  ansible.builtin.file:
+    path: /var/lib/holdfast-sockets
+    state: directory
+    owner: "10001"
+    group: "10003"
+    mode: "0750"
+
 - name: Write the service's Compose file
   ansible.builtin.template:
     src: app.yaml.j2

@@ -7,7 +7,6 @@ stack and a pool entry for each, which took a fifth of a worker's CPU.
 from __future__ import annotations
 
 import logging
-import socket
 from collections.abc import Callable
 from typing import Any
 
@@ -29,38 +28,40 @@ class Acceptor:
     ``handle`` must close the descriptor. At most ``batch`` connections are accepted per turn of the event loop.
     """
 
-    def __init__(self, listener: Any, handle: Callable[[int, Any], None], limit: int, batch: int) -> None:
-        self._listener, self._handle, self._limit, self._batch = listener, handle, limit, batch
+    def __init__(self, listeners: list[Any], handle: Callable[[int, Any], None], limit: int, batch: int) -> None:
+        self._handle, self._limit, self._batch = handle, limit, batch
         self._hub = gevent.get_hub()
-        self._open, self._closed = 0, False
+        self._open = 0
         self._spare: list[Any] = []
-        listener.setblocking(False)
-        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # connections inherit it
-        self._readable = self._hub.loop.io(listener.fileno(), _READABLE)
+        for listener in listeners:
+            listener.setblocking(False)
+        self._watchers = {listener: self._hub.loop.io(listener.fileno(), _READABLE) for listener in listeners}
         self._resume()
 
     def close(self) -> None:
         """Stop accepting. Open connections continue."""
-        self._closed = True
-        self._readable.stop()
-        self._listener.close()
+        while self._watchers:
+            listener, watcher = self._watchers.popitem()
+            watcher.stop()
+            listener.close()
 
     def _resume(self) -> None:
-        if not self._closed and not self._readable.active:
-            self._readable.start(self._accept)
+        for listener, watcher in self._watchers.items():
+            if not watcher.active:
+                watcher.start(self._accept, listener, watcher)
 
-    def _accept(self) -> None:
+    def _accept(self, listener: Any, watcher: Any) -> None:
         """Accept a batch of connections. Runs in gevent's hub, and switches to each handler until it first blocks."""
         for _ in range(self._batch):
             if self._open >= self._limit:
-                self._readable.stop()
+                watcher.stop()
                 return
             try:
-                descriptor, address = self._listener._accept()
+                descriptor, address = listener._accept()
             except (BlockingIOError, ConnectionAbortedError):
                 return
             except OSError as problem:
-                self._readable.stop()
+                watcher.stop()
                 gevent.spawn(logs.event, logs.LOG, logging.ERROR, "ACCEPT_FAILED", problem=str(problem))
                 gevent.spawn_later(RETRY_SEC, self._resume)
                 return

@@ -1,14 +1,18 @@
-"""Fixes to gunicorn's shutdown, and its logger. Imports nothing that the worker monkey-patches."""
+"""Fixes to gunicorn's shutdown, its Unix socket and its logger. Imports nothing that the worker monkey-patches."""
 
 from __future__ import annotations
 
 import logging
+import os
 import signal
 from typing import Any
 
 from gunicorn.arbiter import Arbiter
 from gunicorn.errors import HaltServer
 from gunicorn.glogging import Logger as GunicornLogger
+from gunicorn.sock import UnixSocket, close_sockets
+
+from ..telemetry import logs
 
 
 class Logger(GunicornLogger):  # type: ignore[misc]
@@ -35,6 +39,9 @@ class Master(Arbiter):  # type: ignore[misc]
 
     def stop(self, graceful: bool = True) -> None:
         self._ending = True
+        # gunicorn would unlink the Unix socket now, but the workers accept connections on it while they drain.
+        close_sockets(self.LISTENERS, unlink=False)
+        self.LISTENERS.clear()
         super().stop(graceful)
 
     def reap_workers(self) -> None:
@@ -43,6 +50,18 @@ class Master(Arbiter):  # type: ignore[misc]
         except HaltServer:
             if not self._ending:
                 raise
+
+
+def listen_on_socket(arbiter: Any) -> None:
+    """gunicorn's ``when_ready`` hook: also listen on the Unix socket LISTEN_SOCKET, replacing a stale one.
+
+    Failure, as on a full disk, is not fatal, because the edge falls back to TCP.
+    """
+    if path := os.environ.get("LISTEN_SOCKET"):
+        try:
+            arbiter.LISTENERS.append(UnixSocket(path, arbiter.cfg, arbiter.log))
+        except (OSError, ValueError) as problem:
+            logs.event(logs.LOG, logging.WARNING, "SOCKET_UNAVAILABLE", path=path, problem=str(problem))
 
 
 def handle_sigterm_early(arbiter: Any, worker: Any) -> None:

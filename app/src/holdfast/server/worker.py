@@ -47,7 +47,7 @@ from . import fast_path, shared_state
 from .acceptor import Acceptor
 from .budget import SMALL_BYTES, Budget
 from .connection import Connection
-from .master import Master, handle_sigterm_early
+from .master import Master, handle_sigterm_early, listen_on_socket
 
 #: Must exceed the edge's idle timeout, or the edge would reuse connections that are being closed.
 KEEPALIVE_SEC = 75
@@ -91,17 +91,16 @@ class Worker(GeventWorker):  # type: ignore[misc]
         gc.collect()
         gc.freeze()  # exclude startup objects from GC
         gc.set_threshold(GC_THRESHOLD)
-        servers = []
-        for listener in self.sockets:
-            listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)  # connections inherit it
-            batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
-            servers.append(Acceptor(listener, partial(self._serve, listener.getsockname()), CONNECTIONS, batch))
+        tcp = self.sockets[0]  # connections inherit its options
+        tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)
+        batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
+        acceptor = Acceptor(self.sockets, partial(self._serve, tcp.getsockname()), CONNECTIONS, batch)
         while self.alive:
             self.notify()
             gevent.sleep(ticks.until_next(SWEEP_SEC) if not self._draining else 0.05)
             self._sweep()
-        for server in servers:
-            server.close()
+        acceptor.close()
         until = time.monotonic() + self.cfg.graceful_timeout
         while self._connections and time.monotonic() < until:
             self.notify()
@@ -130,6 +129,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
             self._shedding = False
 
     def _serve(self, name: Any, descriptor: int, addr: Any) -> None:
+        if not isinstance(addr, tuple):  # gunicorn would trust a Unix socket's peer with headers such as SCRIPT_NAME
+            addr = ("127.0.0.1", 0)
         connection = Connection(descriptor, REQUEST_SEC)
         self._connections.add(connection)
         if len(self._connections) >= CONNECTIONS and not self._shedding:
@@ -310,6 +311,7 @@ class Server(BaseApplication):  # type: ignore[misc]
             "logger_class": "holdfast.server.master.Logger",
             "forwarded_allow_ips": "",
             "proc_name": "holdfast",
+            "when_ready": listen_on_socket,
             "post_fork": handle_sigterm_early,
             "child_exit": self._worker_ended,
             "on_exit": self._ended,

@@ -14,7 +14,7 @@ LATENCY = "app_request_latency_seconds"
 RUNNING = "app_requests_running"
 #: The backends whose checks decide which local instances are ready, and all that send requests to those instances.
 ZONE_BACKENDS = ("cp_zone", "ap_zone")
-LOCAL_BACKENDS = (*ZONE_BACKENDS, "cp_reads", "ap_reads")
+LOCAL_BACKENDS = (*ZONE_BACKENDS, "cp_reads", "ap_reads", "cp_writes", "ap_writes")
 #: A server's averages never expire, so they are ignored once it has been unused for this long.
 UNUSED_SEC = 60
 #: HAProxy averages these times over the last 1024 requests.
