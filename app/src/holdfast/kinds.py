@@ -13,6 +13,7 @@ Only this module and nodes/lua/_kind.lua look inside the field. Everything else 
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 from typing import NamedTuple
 
 from .versions import TOMBSTONE, VALUE
@@ -46,13 +47,9 @@ class Kind(NamedTuple):
         return self.lineage[0] if self.lineage and not self.lineage[0].endswith(BOUND) else tag
 
 
-_PLAIN = {form: Kind(forms[0]) for forms in (_VALUE, _TOMBSTONE) for form in forms}
-
-
+@lru_cache(maxsize=256)  # a conditional write parses the same field several times
 def parse(stored: str | bytes) -> Kind:
     """Parse a ``k`` field. Raises ValueError if it is malformed."""
-    if plain := _PLAIN.get(stored):
-        return plain
     match = _KIND.fullmatch(stored if isinstance(stored, str) else stored.decode())
     if match is None:
         raise ValueError(f"not a kind: {stored!r}")

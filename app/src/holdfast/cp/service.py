@@ -7,6 +7,7 @@ import secrets
 import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
+from typing import Any
 
 from ..errors import (
     INDEXING,
@@ -60,6 +61,8 @@ class CpService:
         self._timeout = timeout_sec
         self._writers = WriterIds(secrets.token_hex(8))
         self._queues = KeyQueues(timeout_sec * CLOSING_SHARE)
+        #: Creates what a request waits on. None means a ``queue.SimpleQueue``; the server has a cheaper one.
+        self.mailbox: Callable[[], Any] | None = None
 
     def write(
         self,
@@ -258,7 +261,7 @@ class CpService:
             epoch = next(iter(voters.values())).region_epoch if voters else 0
             operation = begin(names, epoch, unsettled(voters))
             storage = RedisRegisters(self._nodes, voters, reading or isinstance(operation, Read))
-            decision = _Run(key, operation, storage, deadline, admit).decide(operation.start())
+            decision = _Run(key, operation, storage, deadline, admit, self.mailbox).decide(operation.start())
             since = version
             for _again in range(CONFIRMS):
                 if not isinstance(operation, Write) or decision.verdict is not Verdict.UNKNOWN or book.version == since:
@@ -314,14 +317,20 @@ class _Run:
     """
 
     def __init__(
-        self, key: str, operation: Operation, storage: Storage, deadline: float, admit: Admit | None = None
+        self,
+        key: str,
+        operation: Operation,
+        storage: Storage,
+        deadline: float,
+        admit: Admit | None = None,
+        mailbox: Callable[[], Any] | None = None,
     ) -> None:
         self.key, self._storage, self.deadline, self._admit = key, storage, deadline, admit
         #: Set to None when the operation ends, so that requests queued for a hung node do not keep the other nodes'
         #: replies in memory.
         self._operation: Operation | None = operation
         self._lock = BriefLock()
-        self._ended: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
+        self._ended: queue.SimpleQueue[Exception | None] = (mailbox or queue.SimpleQueue)()
 
     def decide(self, send: Send) -> Decision:
         """Send the first requests and wait for the decision. Re-raises any exception from the operation."""

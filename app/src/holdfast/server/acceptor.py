@@ -19,7 +19,7 @@ from ..telemetry import logs
 SPARE = 64
 #: Seconds to wait after accept() has failed, for example for lack of file descriptors.
 RETRY_SEC = 0.1
-_READABLE = 1
+READABLE = 1
 
 
 class Acceptor:
@@ -35,7 +35,7 @@ class Acceptor:
         self._spare: list[Any] = []
         for listener in listeners:
             listener.setblocking(False)
-        self._watchers = {listener: self._hub.loop.io(listener.fileno(), _READABLE) for listener in listeners}
+        self._watchers = {listener: self._hub.loop.io(listener.fileno(), READABLE) for listener in listeners}
         self._resume()
 
     def close(self) -> None:

@@ -10,9 +10,11 @@ import time
 from posix import close  # gevent replaces os.close with a slower one
 from typing import Any
 
+from gevent import get_hub
 from gevent import socket as green
 
 from ..telemetry import logs
+from .acceptor import READABLE
 
 #: A client makes progress each time it has sent or received this many bytes.
 PROGRESS_BYTES = 65536
@@ -60,6 +62,13 @@ class Connection:
         """Set the timeout for the client's next step."""
         self.progressed = now = time.monotonic()
         self.until = now + seconds
+
+    def wait_readable(self) -> None:
+        """Wait for the next request. It has rarely arrived yet, so trying ``recv`` first would waste a system call."""
+        hub, self.waiting = get_hub(), True
+        with hub.loop.io(self._descriptor, READABLE) as watcher:
+            hub.wait(watcher)
+        self.waiting = False
 
     def recv(self, size: int) -> bytes:
         self.waiting = True

@@ -40,6 +40,7 @@ from gunicorn.workers.ggevent import GeventWorker
 
 from .. import ticks
 from ..errors import BadRequest, Internal, ServiceError, TooLarge
+from ..locks import BriefLock
 from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.output import Output
@@ -169,6 +170,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
             transfers.release(connection)
             connection.idle = True
             connection.allow(KEEPALIVE_SEC)
+            if keep_alive and not data:
+                connection.wait_readable()
 
     def _fast(self, connection: Connection, addr: Any, head: fast_path.Head, data: bytes) -> tuple[bytes, bool]:
         """Serve one request on the fast path. Returns any bytes received after it, and whether to keep alive."""
@@ -261,6 +264,15 @@ class Worker(GeventWorker):  # type: ignore[misc]
             logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE")
 
 
+def _cheapen_metrics() -> None:
+    """Spare each metric update gevent's lock and a getpid() call. An update never blocks, and a worker never forks."""
+    from prometheus_client import values
+
+    pid = os.getpid()
+    values.Lock = BriefLock  # type: ignore[attr-defined, assignment]
+    values.ValueClass = values.MultiProcessValue(lambda: pid)  # type: ignore[no-untyped-call]
+
+
 def _linger(client: Any) -> None:
     """Briefly drain a client that is still sending, so that it sees the response instead of a TCP reset."""
     client.shutdown(socket.SHUT_WR)
@@ -323,13 +335,17 @@ class Server(BaseApplication):  # type: ignore[misc]
 
     def load(self) -> Any:
         from .api import create_app
+        from .mailbox import Mailbox
         from .operations import Operations
         from .responses import failure
         from .runtime import Runtime
 
         self.configure_logs()
         self.output.start(lambda report: logs.event(logs.AUDIT, logging.WARNING, "LOG_RESUMED", **report))
+        _cheapen_metrics()
         self.runtime = Runtime(self.settings, self.shared)
+        if self.runtime.cp is not None:
+            self.runtime.cp.mailbox = Mailbox
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
         self.fast = fast_path.make_handler(self.runtime, operations)
