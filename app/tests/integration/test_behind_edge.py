@@ -106,9 +106,7 @@ def zone(shared_zone):
 
 @pytest.mark.parametrize("size", [1, 1_000_000], ids=["fast path", "full parser"])
 def test_a_write_on_the_socket_is_audited_with_the_address_that_the_edge_saw(zone, size):
-    headers = {"Authorization": f"Bearer {TOKENS['boss']}", "X-Forwarded-For": "127.0.0.9", "SCRIPT_NAME": "/write"}
-    if size == 1:
-        del headers["SCRIPT_NAME"]
+    headers = {"Authorization": f"Bearer {TOKENS['boss']}", "X-Forwarded-For": "127.0.0.9"}
     with closing(HTTPConnection("127.0.0.1", zone.port, source_address=("127.0.0.7", 0))) as connection:
         connection.request("POST", f"/write/size{size}", b"v" * size, headers)
         assert connection.getresponse().status == 200
@@ -169,7 +167,8 @@ def test_when_an_instance_dies_a_read_is_retried_and_a_write_is_not(zone):
     with ThreadPoolExecutor() as pool:
         try:
             read = pool.submit(zone.read, "crash", headers=TO_FIRST)
-            write = pool.submit(zone.write, "crash", "after", headers=TO_FIRST)
+            # No body, because HAProxy can retry only a request that arrived in one piece.
+            write = pool.submit(zone.request, "POST", "/write/crash/after", headers=TO_FIRST)
             wait_for("both are in flight", lambda: zone.total("scur") == 2)
         finally:
             for pid in (master, worker):
