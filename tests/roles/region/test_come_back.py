@@ -36,7 +36,6 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
     runs = Runs(tmp_path)
     (tmp_path / "runbooks/move.yml").write_text(RUNBOOK)
     role = shutil.copytree(ROOT / "roles/region", tmp_path / "runbooks/roles/region")
-    (tmp_path / "runbooks/app").symlink_to(ROOT / "app")
     for skipped in ("fence", "start", "observe"):
         (role / f"tasks/{skipped}.yml").write_text("[]")
     script = "#!/bin/sh\n[ $1 != ps ] || exec echo app_cp_1\ncat <<'END'\n"
@@ -51,7 +50,7 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
         "region_replay": replay,
         "drill_urls": {"cp": "", "ap": ""},
         "__drill_python": [str(tmp_path / "holdfast")],
-        "__region_seen": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
+        "region_status": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
     }
     code, output = runs.run("-e", json.dumps(given))
     assert (code == 0) == passes, output
