@@ -157,6 +157,7 @@ class Holdfast(System):
         passwords = {f"redis_node_{user}_password": PASSWORD for user in ("operator", "replica", "service")}
         (self.directory / "users.acl").write_text(render(role, "users.acl.j2", **passwords))
         primary = {"item": {"name": "node"}, "redis_node_roles": {"node": "primary"}}
+        primary["__redis_node_roles"] = primary["redis_node_roles"]  # its name in older checkouts
         (self.directory / "replication.conf").write_text(render(role, "replication.conf.j2", **primary, **passwords))
         shipped = render(role, "redis.conf.j2").replace("/etc/redis", str(self.directory))
         for name, port in nodes.items():
