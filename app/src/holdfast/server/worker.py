@@ -40,6 +40,7 @@ from gunicorn.workers.ggevent import GeventWorker
 
 from .. import ticks
 from ..errors import BadRequest, Internal, ServiceError, TooLarge
+from ..locks import BriefLock
 from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.output import Output
@@ -47,7 +48,7 @@ from . import fast_path, shared_state
 from .acceptor import Acceptor
 from .budget import SMALL_BYTES, Budget
 from .connection import Connection
-from .master import Master, handle_sigterm_early
+from .master import Master, handle_sigterm_early, listen_on_socket
 
 #: Must exceed the edge's idle timeout, or the edge would reuse connections that are being closed.
 KEEPALIVE_SEC = 75
@@ -91,17 +92,16 @@ class Worker(GeventWorker):  # type: ignore[misc]
         gc.collect()
         gc.freeze()  # exclude startup objects from GC
         gc.set_threshold(GC_THRESHOLD)
-        servers = []
-        for listener in self.sockets:
-            listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)  # connections inherit it
-            batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
-            servers.append(Acceptor(listener, partial(self._serve, listener.getsockname()), CONNECTIONS, batch))
+        tcp = self.sockets[0]  # connections inherit its options
+        tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)
+        batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
+        acceptor = Acceptor(self.sockets, partial(self._serve, tcp.getsockname()), CONNECTIONS, batch)
         while self.alive:
             self.notify()
             gevent.sleep(ticks.until_next(SWEEP_SEC) if not self._draining else 0.05)
             self._sweep()
-        for server in servers:
-            server.close()
+        acceptor.close()
         until = time.monotonic() + self.cfg.graceful_timeout
         while self._connections and time.monotonic() < until:
             self.notify()
@@ -130,6 +130,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
             self._shedding = False
 
     def _serve(self, name: Any, descriptor: int, addr: Any) -> None:
+        if not isinstance(addr, tuple):  # gunicorn would trust a Unix socket's peer with headers such as SCRIPT_NAME
+            addr = ("127.0.0.1", 0)
         connection = Connection(descriptor, REQUEST_SEC)
         self._connections.add(connection)
         if len(self._connections) >= CONNECTIONS and not self._shedding:
@@ -168,6 +170,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
             transfers.release(connection)
             connection.idle = True
             connection.allow(KEEPALIVE_SEC)
+            if keep_alive and not data:
+                connection.wait_readable()
 
     def _fast(self, connection: Connection, addr: Any, head: fast_path.Head, data: bytes) -> tuple[bytes, bool]:
         """Serve one request on the fast path. Returns any bytes received after it, and whether to keep alive."""
@@ -260,6 +264,15 @@ class Worker(GeventWorker):  # type: ignore[misc]
             logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE")
 
 
+def _cheapen_metrics() -> None:
+    """Spare each metric update gevent's lock and a getpid() call. An update never blocks, and a worker never forks."""
+    from prometheus_client import values
+
+    pid = os.getpid()
+    values.Lock = BriefLock  # type: ignore[attr-defined, assignment]
+    values.ValueClass = values.MultiProcessValue(lambda: pid)  # type: ignore[no-untyped-call]
+
+
 def _linger(client: Any) -> None:
     """Briefly drain a client that is still sending, so that it sees the response instead of a TCP reset."""
     client.shutdown(socket.SHUT_WR)
@@ -310,6 +323,7 @@ class Server(BaseApplication):  # type: ignore[misc]
             "logger_class": "holdfast.server.master.Logger",
             "forwarded_allow_ips": "",
             "proc_name": "holdfast",
+            "when_ready": listen_on_socket,
             "post_fork": handle_sigterm_early,
             "child_exit": self._worker_ended,
             "on_exit": self._ended,
@@ -321,13 +335,17 @@ class Server(BaseApplication):  # type: ignore[misc]
 
     def load(self) -> Any:
         from .api import create_app
+        from .mailbox import Mailbox
         from .operations import Operations
         from .responses import failure
         from .runtime import Runtime
 
         self.configure_logs()
         self.output.start(lambda report: logs.event(logs.AUDIT, logging.WARNING, "LOG_RESUMED", **report))
+        _cheapen_metrics()
         self.runtime = Runtime(self.settings, self.shared)
+        if self.runtime.cp is not None:
+            self.runtime.cp.mailbox = Mailbox
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
         self.fast = fast_path.make_handler(self.runtime, operations)
