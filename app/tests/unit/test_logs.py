@@ -31,6 +31,15 @@ def test_an_audit_entry_stays_on_one_line_and_ignores_the_log_level(stream: io.S
     assert entry["key"] == 'a\r\n{"event":"FORGED"}\u2028'
 
 
+@pytest.mark.parametrize("text", [None, 'a\r\n{"event":"FORGED"}\u2028\ud800\\'])
+def test_a_request_is_logged_like_any_other_audit_entry(stream: io.StringIO, text: str | None) -> None:
+    audit = Audit("s" * 32, False)
+    for log in (audit.request, audit.record):
+        log("CP_READ", key=text, client="::1", actor=text, operation="read", outcome="x", http_status=200, version=text)
+    fast, ordinary = (line.partition(", ")[2] for line in stream.getvalue().splitlines())
+    assert fast == ordinary
+
+
 def test_pseudonyms_are_stable_and_hide_keys_and_addresses(stream: io.StringIO) -> None:
     audit = Audit("s" * 32, True)
     audit.record("CP_READ", key="alice@example.org", client="10.0.0.1")

@@ -13,7 +13,7 @@ SECOND = 1777630499
 def test_every_timestamp_format_that_holdfast_writes_can_be_parsed():
     assert moments.format_time(SECOND + 0.9) == "2026-05-01T10:14:59Z"
     assert moments.from_stamp(moments.stamp(SECOND + 0.125) + "-abcdef") == pytest.approx(SECOND + 0.125)
-    audit_line = JsonLines("audit", {}).line(SECOND + 0.9, "INFO", "CP_WRITE", {})
+    audit_line = JsonLines("audit", {}).line(SECOND + 0.9, "CP_WRITE", (), {})
     for text in (moments.format_time(SECOND), moments.stamp(SECOND + 0.9), audit_line.split('"')[3]):
         assert moments.parse(text) == SECOND
 

@@ -50,17 +50,12 @@ class Audit:
 
         It is written before the answer is sent; while standard output is blocked, so is the request.
         """
-        fields: dict[str, Any] = {
-            "actor": actor,
-            "operation": operation,
-            "outcome": outcome,
-            "http_status": http_status,
-            "version": version,
-        }
+        common = ("actor", actor), ("operation", operation), ("outcome", outcome), ("http_status", http_status)
+        fields = {"version": version}
         if key is not None:
             fields["key"] = self.hide(key)
         fields["client"] = self._hide_client(client)
-        audit_line(name, fields)
+        audit_line(name, common, fields)
 
     def record(self, name: str, /, *, key: str | None = None, client: str | None = None, **fields: Any) -> None:
         if key is not None:

@@ -12,6 +12,7 @@ import sys
 import time
 from datetime import UTC, datetime
 from functools import lru_cache
+from json.encoder import encode_basestring_ascii as _quote
 from typing import Any, TextIO
 
 from .output import Output
@@ -19,6 +20,7 @@ from .output import Output
 LOG = logging.getLogger("holdfast")
 AUDIT = logging.getLogger("holdfast-audit")
 _output: Output | None = None
+Fields = tuple[tuple[str, str | int | None], ...]
 
 
 def event(logger: logging.Logger, level: int, name: str, /, **fields: Any) -> None:
@@ -41,10 +43,15 @@ class JsonLines(logging.Formatter):
     def __init__(self, stream_name: str, static: dict[str, str]) -> None:
         super().__init__()
         self._static = {"stream": stream_name, **static}
+        self._encoded = lru_cache(maxsize=256)(self._encode)
 
-    def line(self, created: float, level: str, name: str, fields: dict[str, Any]) -> str:
-        """The entry as text, without its end of line. ``created``: seconds since the Unix epoch."""
-        return _encode({"ts": _stamp(created), "level": level, **self._static, "event": name, **fields})
+    def line(self, created: float, name: str, common: Fields, own: dict[str, str | None]) -> str:
+        """An INFO entry as text, with its end of line. ``created``: seconds since the Unix epoch."""
+        rest = "".join([f', "{field}": {"null" if text is None else _quote(text)}' for field, text in own.items()])
+        return f'{{"ts": "{_stamp(created)}", {self._encoded(name, common)}{rest}}}\n'
+
+    def _encode(self, name: str, common: Fields) -> str:
+        return json.dumps({"level": "INFO", **self._static, "event": name, **dict(common)})[1:-1]
 
     def format(self, record: logging.LogRecord) -> str:
         entry: dict[str, Any] = {
@@ -59,9 +66,6 @@ class JsonLines(logging.Formatter):
         return json.dumps(entry, ensure_ascii=True, default=str)
 
 
-_encode = json.JSONEncoder(ensure_ascii=True, default=str).encode
-
-
 class OutputHandler(logging.Handler):
     def __init__(self, output: Output, stream: str) -> None:
         super().__init__()
@@ -74,16 +78,20 @@ class OutputHandler(logging.Handler):
             self.handleError(record)
 
 
-def audit_line(name: str, fields: dict[str, Any]) -> None:
-    """Write an INFO audit entry exactly as ``event`` would, but without the cost of a log record."""
+def audit_line(name: str, common: Fields, own: dict[str, str | None]) -> None:
+    """Write an INFO audit entry exactly as ``event`` would, but without the cost of a log record.
+
+    Many entries share the fields in ``common``, so their JSON is cached.
+    """
     for handler in AUDIT.handlers:
         formatter = handler.formatter
         if isinstance(handler, OutputHandler) and isinstance(formatter, JsonLines):
-            handler.output.write("audit", formatter.line(time.time(), "INFO", name, fields) + "\n")
+            handler.output.write("audit", formatter.line(time.time(), name, common, own))
         elif isinstance(handler, logging.StreamHandler) and isinstance(formatter, JsonLines):
-            handler.stream.write(formatter.line(time.time(), "INFO", name, fields) + "\n")
+            handler.stream.write(formatter.line(time.time(), name, common, own))
             handler.stream.flush()
         else:
+            fields = {**dict(common), **own}
             record = AUDIT.makeRecord(AUDIT.name, logging.INFO, "", 0, name, (), None, extra={"fields": fields})
             handler.handle(record)
 
