@@ -63,7 +63,7 @@ def launch(*command, **variables):
         (UBUNTU, "container", "holdfast-deploy site -i inventories/lab -viprod", False),
     ],
 )
-def test_the_container_is_chosen_by_os_setting_and_command(checkout, system, choice, command, expected):
+def test_whether_a_container_is_needed_depends_on_the_os_the_override_and_the_command(checkout, system, choice, command, expected):
     control_container.OS_RELEASE.write_text(system)
     os.environ["HOLDFAST_CONTROL"] = choice
     program, *arguments = command.split()

@@ -105,7 +105,7 @@ def piece(incr: str, take: int) -> Part:
     return Part(incr, take, ())
 
 
-def test_a_directory_matches_a_plan_if_both_end_at_the_same_aof_position():
+def test_restore_metadata_matches_a_plan_if_both_end_at_the_same_aof_position():
     plan = Plan(7, False, "l", Base("l", "b.rdb", 1, "", 1), (piece("i", 100), piece("j", 50)))
     assert plan.matches(json.loads(json.dumps(plan.as_json())))
     older = replace(plan, base=None, parts=(piece("h", 20), *plan.parts))  # as if the latest base were damaged
