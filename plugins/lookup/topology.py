@@ -10,7 +10,7 @@ DOCUMENTATION = """
 name: topology
 short_description: Derives nodes, edges, monitors and endpoints from the inventory
 description:
-  - Each term names a view, which is a public method of the class Topology. Keyword arguments are passed to that method.
+  - Each term names a view, which is a public method of holdfast_ops.topology.Topology. Keyword arguments are passed to that method.
   - Reads the groups zones, region_NAME and operations, and each host's addresses, zone and node_number. --limit has no effect.
   - Hosts with the same private_network reach each other at their address, and all others at their public_address.
 author: Holdfast
@@ -29,7 +29,7 @@ from ansible.plugins.lookup import LookupBase
 
 runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from holdfast_ops.topology import Topology, Variables, place_nodes
+from holdfast_ops.topology import Topology, Variables
 
 
 def find_hostvars(variables: Variables) -> Any:
@@ -53,7 +53,6 @@ class LookupModule(LookupBase):
     """Keeps one Topology per process, because most tasks evaluate `regions` several times."""
 
     cached: Topology | None = None
-    place_nodes = staticmethod(place_nodes)  # for the lookup given_regions
 
     def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
         topology = LookupModule.cached

@@ -48,6 +48,7 @@ AREAS = {
     f"{LIB}/checklist.py roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
     f"{LIB}/region {LIB}/drill roles/_common": "failover second_faults switchover",
     f"{LIB}/region/membership.py": "change_zones",
+    f"{LIB}/receivers.py": "monitoring",
     f"{LIB}/restore": "restore_node restore_region recover",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
     "roles/acme": "acme",

@@ -5,6 +5,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.nodes.status import majority
+
 Record = Mapping[str, Any]
 MODES = ("cp", "ap")
 
@@ -46,7 +48,7 @@ def drill_zone_plan(
         return {"refusal": f"The active region {region} has no zone {zone}. Give -e drill_zone=<one of {', '.join(zones)}>"}
     lost, nodes = zones[zone], regions[region]["nodes"]
     left = [node["name"] for node in nodes if node["host"] != lost["host"]]
-    if 2 * len(left) <= len(nodes):
+    if len(left) < majority(len(nodes)):
         return {"refusal": f"Without zone {zone}, {region} has {len(left)} of {len(nodes)} nodes and no quorum. It needs three zones"}
     if problems := dict.fromkeys(problem for edge in zones.values() for problem in _problems(edge, reports.get(edge["host"]))):
         return {"refusal": f"Every zone must be healthy, but {'; '.join(problems)}. Run `sudo holdfast health` on a host for the fix"}

@@ -1,16 +1,5 @@
-"""Finds the user that Ansible connects as, and verifies that this user can open a new SSH connection with a key.
+"""Verifies SSH logins with a separate ssh process that has the options of an Ansible connection."""
 
-The login is a separate ssh process with the options of the task's connection. It shares nothing with Ansible's own connection,
-which outlives a lockout under both mitogen and ControlPersist.
-
-Argument `verify`: `always`, `never`, or `with_password` (only if Ansible was given an SSH password).
-Argument `removed`: {fingerprint: operator} of keys that the login must not depend on.
-Returns `user`, `known_as` (the host's name in known_hosts), and `uses_su`: whether privilege escalation depends on root's password.
-"""
-
-from __future__ import annotations
-
-import getpass
 import os
 import re
 import shlex
@@ -19,7 +8,6 @@ import tempfile
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
 
 #: ssh uses the first value given for each -o option, so these must precede the user's options.
 KEY_ONLY = ["-oBatchMode=yes", "-oPreferredAuthentications=publickey", "-oControlMaster=no", "-oClearAllForwardings=yes"]
@@ -86,43 +74,23 @@ def check_key_stays(command: list[str], removed: dict[str, str], timeout_seconds
         )
 
 
-class ActionModule(ActionBase):
-    _requires_connection = False
+def check(connection: Any, verify: bool, removed: dict[str, str]) -> dict[str, str]:
+    """Returns `user` and `known_as`. With `verify`, fails unless that user can open a new connection with a key."""
+    option = connection.get_option
+    command, host, timeout_seconds = ssh_command(connection), option("host"), 2 * option("timeout")
+    settings, error = run([*command, "-G", host], timeout_seconds)
+    user = next((line.removeprefix("user ") for line in settings if line.startswith("user ")), None)
+    if user is None:
+        raise AnsibleActionFail(f"`ssh -G {host}` does not report the login user: {error}. Fix the SSH options of this host.")
 
-    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        super().run(tmp, task_vars)
-        verify = {"choices": ["always", "never", "with_password"], "required": True}
-        _, arguments = self.validate_argument_spec({"verify": verify, "removed": {"type": "dict", "default": {}}})
-        become = self._connection.become
-        result = {"changed": False, "uses_su": bool(become) and become.name == "su"}
-        if self._connection.transport not in ("ssh", "mitogen_ssh"):
-            if arguments["verify"] == "always":
-                self._display.warning(f"SSH logins are not verified over the connection type {self._play_context.connection}.")
-            return result | {"user": self._user_without_ssh()}
-
-        option = self._connection.get_option
-        command, host, timeout_seconds = ssh_command(self._connection), option("host"), 2 * option("timeout")
-        settings, error = run([*command, "-G", host], timeout_seconds)
-        user = next((line.removeprefix("user ") for line in settings if line.startswith("user ")), None)
-        if user is None:
-            raise AnsibleActionFail(f"`ssh -G {host}` does not report the login user: {error}. Fix the SSH options of this host.")
-
-        has_password = bool(option("password") or self._play_context.password)
-        wanted = arguments["verify"] == "always" or (arguments["verify"] == "with_password" and has_password)
-        if wanted and not option("pkcs11_provider"):  # a smart card needs its PIN; Ansible's own reconnect verifies that login
-            output, error = run([*command, host, "echo", GREETING], timeout_seconds)
-            if GREETING not in output:
-                raise AnsibleActionFail(
-                    f"{user} cannot open a new SSH connection to {host} with a key: {error or ' '.join(output)} "
-                    f"Holdfast turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
-                    "Otherwise `journalctl -u ssh` on the host shows the reason."
-                )
-        if arguments["removed"]:
-            check_key_stays([*command, host], arguments["removed"], timeout_seconds)
-        return result | {"user": user, "known_as": known_as(settings)}
-
-    def _user_without_ssh(self) -> str:
-        """The login user for a connection other than SSH. For a local connection, that is the user who logged in to run Ansible."""
-        if self._connection.transport in ("local", "mitogen_local"):
-            return os.environ.get("SUDO_USER") or getpass.getuser()
-        return self._play_context.remote_user or getpass.getuser()
+    if verify and not option("pkcs11_provider"):  # a smart card needs its PIN; Ansible's own reconnect verifies that login
+        output, error = run([*command, host, "echo", GREETING], timeout_seconds)
+        if GREETING not in output:
+            raise AnsibleActionFail(
+                f"{user} cannot open a new SSH connection to {host} with a key: {error or ' '.join(output)} "
+                f"Holdfast turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
+                "Otherwise `journalctl -u ssh` on the host shows the reason."
+            )
+    if removed:
+        check_key_stays([*command, host], removed, timeout_seconds)
+    return {"user": user, "known_as": known_as(settings)}

@@ -21,6 +21,8 @@ DAY = 86400
 BACKDATE = DAY
 #: Caps the supply of pre-signed renewals when the certificate lifetime is very short.
 MAX_RENEWALS = 250
+#: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs change nothing.
+REFILL_BELOW = 7 / 8
 #: A host's signing request: host, names, public_keys by service, lifetime and renew_before.
 Request = Mapping[str, Any]
 CA_ARGUMENTS: dict[str, Any] = {
@@ -107,6 +109,16 @@ class Authority:
         matches = (certificate.subject, set(names), certificate.public_key()) == wanted and end - start <= request["lifetime"] + BACKDATE
         return certificate if matches and start <= now and end >= min(now + request["renew_before"], self.end) else None
 
+    def issue(self, request: Request, installed: Mapping[str, str], now: int) -> tuple[dict[str, str], dict[str, int]]:
+        """Returns new certificates for the services that have no reusable one, and the expiry time for every service."""
+        signed, ends = {}, {}
+        for service in request["public_keys"]:
+            if not (certificate := self.reusable(request, service, installed[service], now)):
+                certificate = self.sign(request, service, now)
+                signed[service] = pem(certificate)
+            ends[service] = end_of(certificate)
+        return signed, ends
+
     def identity(self, request: Request) -> str:
         """A hash of the CA and the request. When it changes, the pre-signed certificates must be replaced even if still valid."""
         return hashlib.sha256(json.dumps([pem(self.certificate), request], sort_keys=True).encode()).hexdigest()
@@ -129,3 +141,13 @@ class Authority:
             series[service] = [[start, pem(self.sign(request, service, start))] for start in starts]
             last.append(min(starts[-1] + lifetime, self.end))
         return {"identity": self.identity(request), "end": min(last), "series": series}
+
+    def refill(self, issued: list[dict[str, Any]], supplies: Mapping[str, Any], now: int, seconds: float) -> dict[str, Any]:
+        """New supplies by host, for those whose stored supply is outdated or low. `issued` has each host's `request` and `ends`."""
+        signed = {}
+        for one in issued:
+            request = one["request"]
+            stored, until = supplies.get(request["host"], {}), self.horizon(request, now, seconds)
+            if stored.get("identity") != self.identity(request) or stored["end"] < now + (until - now) * REFILL_BELOW:
+                signed[request["host"]] = self.supply(request, one["ends"], until)
+        return signed

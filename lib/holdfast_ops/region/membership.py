@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from holdfast.nodes.status import majority
+
 Table = dict[str, dict[str, Any]]
 #: Region -> node -> address:port.
 Endpoints = dict[str, dict[str, str]]
@@ -68,7 +70,7 @@ def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list
         ("leave one at a time; their data is saved on their hosts", changing - wanted),
         ("drained first; clients that use these addresses must already have moved", hosts),
         ("GIVEN UP, along with any AP writes that only they have", without),
-        (f"the resulting nodes; CP survives the loss of {len(wanted) // 2}", wanted),
+        (f"the resulting nodes; CP survives the loss of {len(wanted) - majority(len(wanted))}", wanted),
     ]
     return [f"{', '.join(sorted(names))}: {what}" for what, names in groups if names]
 

@@ -1,38 +1,20 @@
-"""Provides what is needed to recover from a total loss: the backup repository's credentials and an encrypted inventory archive."""
-
-from __future__ import annotations
-
-DOCUMENTATION = """
-name: recovery_kit
-short_description: Provides the recovery kit and the inventory's backup
-description:
-  - Each term names a view, which is a public method of the class Deployment.
-  - Uses the variables of the first operations host, whose credentials can read every host's repository.
-author: Holdfast
-"""
-EXAMPLES = """
-backup_risk: "{{ lookup('recovery_kit', 'site').risk }}"
-"""
+"""Derives the recovery kit and the inventory's encrypted backup from a deployment's variables."""
 
 import re
-import runpy
 import shlex
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+import holdfast_repository as repository
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible.plugins.lookup import LookupBase
 
-runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
-
-import holdfast_repository as repository
-from holdfast_ops.errors import Problem
-from holdfast_ops.inventory import inventory_archive
-from holdfast_ops.vault import PATH, keys
-from holdfast_ops.vault.file import Vault
-from holdfast_ops.version import commit
+from ..errors import Problem
+from ..inventory import inventory_archive
+from ..vault import PATH, keys
+from ..vault.file import Vault
+from ..version import commit
 
 #: Variables that name a file on the control machine, which may lie outside the inventory.
 REFERENCED = (
@@ -115,7 +97,7 @@ class Deployment:
         return self._key().encrypt(self._archive().dumps()).decode()
 
     def access(self) -> dict[str, str]:
-        """The repository's location and credentials, for deploy/repository.py.
+        """The repository's location and credentials, for holdfast_repository.
 
         For a `rest:` URL, the location is a directory on the operations host.
         """
@@ -158,9 +140,3 @@ class Deployment:
             return inventory_archive.Archive.of(self._directory, sources, referenced, self._hosts(), commit())
         except OSError as error:
             raise AnsibleError(f"The inventory cannot be backed up: {error.filename}: {error.strerror}. Make it readable.") from None
-
-
-class LookupModule(LookupBase):
-    def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
-        deployment = Deployment(variables, keys.from_loader(self._loader))
-        return [getattr(deployment, view)() for view in terms]

@@ -118,7 +118,7 @@ def restore_region_plan(
         )
     if not abandon and not adopted:
         refusals += _refused_unseen(status, accept_unseen)
-    if len(without) * 2 >= len(status["nodes"]):
+    if len(status["nodes"]) - len(without) < majority(len(status["nodes"])):
         refusals.append(f"Without {', '.join(without)} the region has no quorum")
     if int(status["epoch"]) == 0 and not begun:
         refusals.append("The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`")

@@ -15,7 +15,7 @@ from ansible.plugins.action import ActionBase
 
 runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
-from holdfast_ops.pki.signing import CA_ARGUMENTS, Authority, end_of, pem
+from holdfast_ops.pki.signing import CA_ARGUMENTS, Authority
 
 ARGUMENTS = CA_ARGUMENTS | {
     "directory": {"type": "str", "required": True},
@@ -38,15 +38,8 @@ class ActionModule(ActionBase):
             return found
 
         request = {name: given[name] for name in ("host", "names", "lifetime", "renew_before")} | {"public_keys": found["public_keys"]}
-        now, ends, signed = int(time.time()), {}, {}
         try:
-            authority = Authority(given)
-            for service in request["public_keys"]:
-                certificate = authority.reusable(request, service, found["certificates"][service], now)
-                if not certificate:
-                    certificate = authority.sign(request, service, now)
-                    signed[service] = pem(certificate)
-                ends[service] = end_of(certificate)
+            signed, ends = Authority(given).issue(request, found["certificates"], int(time.time()))
         except (OSError, ValueError) as error:
             raise AnsibleActionFail(f"Cannot sign the certificates of {given['host']}: {error}") from None
 

@@ -16,8 +16,6 @@ runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
 from holdfast_ops.pki.signing import CA_ARGUMENTS, Authority
 
-#: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs change nothing.
-REFILL_BELOW = 7 / 8
 ARGUMENTS = CA_ARGUMENTS | {
     "directory": {"type": "str", "required": True},
     "hosts": {"type": "list", "elements": "str", "required": True},
@@ -35,14 +33,7 @@ class ActionModule(ActionBase):
         if result.get("failed"):
             return result
 
-        authority, now, signed = Authority(given), int(time.time()), {}
-        for issued in given["issued"]:
-            request = issued.get("request", {})
-            if request.get("host") not in given["hosts"] or not issued["ends"]:
-                continue
-            stored, until = result["stored"].get(request["host"], {}), authority.horizon(request, now, given["seconds"])
-            if stored.get("identity") != authority.identity(request) or stored["end"] < now + (until - now) * REFILL_BELOW:
-                signed[request["host"]] = authority.supply(request, issued["ends"], until)
-
+        issued = [one for one in given["issued"] if one.get("request", {}).get("host") in given["hosts"] and one["ends"]]
+        signed = Authority(given).refill(issued, result["stored"], int(time.time()), given["seconds"])
         written = self._execute_module("pki_store", store | {"write": signed}, task_vars=task_vars) if signed else {}
         return written if written.get("failed") else {"changed": result["changed"] or bool(signed), "signed": sorted(signed)}

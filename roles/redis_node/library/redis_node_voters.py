@@ -25,6 +25,8 @@ options:
   others: {type: list, elements: dict, required: true, description: "The region's other nodes: name, address, port."}
   confirmed: {type: bool, required: true, description: Whether restarted nodes need confirmation (true with two regions).}
   seconds: {type: float, default: 30, description: How long to wait.}
+  voting_states: {type: list, elements: str, description: Set by the action plugin.}
+  majority: {type: int, description: Set by the action plugin.}
 author: Holdfast
 """
 EXAMPLES = """
@@ -37,7 +39,6 @@ RETURN = """
 voting: {type: list, returned: success, description: The other nodes that vote; empty if there is no quorum anyway.}
 """
 
-VOTING = ("member", "promoted")
 READ_GUARD = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'confirmed')
 for i = 1, 6 do if not g[i] then g[i] = '' end end
@@ -70,13 +71,13 @@ def read(answer: str) -> Said | None:
     return Said(*fields) if len(fields) == len(Said._fields) and fields[-1] else None
 
 
-def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool) -> Verdict:
+def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool, states: list[str], needed: int) -> Verdict:
     """Decides whether ``node`` can be restarted without losing quorum.
 
-    ``guards`` has an entry for every node of the region, including ``node``. None means unreachable.
+    ``guards`` has an entry for every node of the region, including ``node``. None means unreachable. Quorum is ``needed`` nodes
+    in one of the voting ``states``.
     """
-    needed = len(guards) // 2 + 1
-    votes = {name: one for name, one in guards.items() if one and one.state in VOTING and one.node == name}
+    votes = {name: one for name, one in guards.items() if one and one.state in states and one.node == name}
     top, count = max(Counter((one.region, one.region_epoch) for one in votes.values()).items(), key=lambda i: i[1], default=(("", ""), 0))
     superseded = any(one.region == top[0] and _number(one.region_epoch) > _number(top[1]) for one in guards.values() if one)
     if count < needed or superseded:  # there is no quorum even with this node
@@ -90,21 +91,21 @@ def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool) -> Verd
     voting = [n for n, one in eligible.items() if one.membership_epoch == max(epochs, key=lambda epoch: epochs[epoch])]
     if len(voting) >= needed:
         return Verdict("", voting)
-    return Verdict("; ".join(_why_not(n, one, top, n in eligible) for n, one in guards.items() if n not in (node, *voting)), voting)
+    return Verdict("; ".join(_why_not(n, one, top, n in eligible, states) for n, one in guards.items() if n not in (node, *voting)), voting)
 
 
 def _number(text: str) -> int:
     return int(text) if text.isdecimal() else 0
 
 
-def _why_not(name: str, guard: Said | None, top: tuple[str, str], eligible: bool) -> str:
+def _why_not(name: str, guard: Said | None, top: tuple[str, str], eligible: bool, states: list[str]) -> str:
     if guard is None:
         return f"{name} is unreachable"
     if not guard.state:
         return f"{name} has no guard"
     if guard.node != name or guard.region != top[0]:
         return f"{name} identifies as {guard.node} of region {guard.region}"
-    if guard.state not in VOTING:
+    if guard.state not in states:
         return f"{name} does not vote: it is {guard.state}"
     if guard.region_epoch != top[1]:
         return f"{name} is at region epoch {guard.region_epoch}, the others at {top[1]}"
@@ -136,12 +137,15 @@ def main() -> None:
             "others": {"type": "list", "elements": "dict", "required": True},
             "confirmed": {"type": "bool", "required": True},
             "seconds": {"type": "float", "default": 30.0},
+            "voting_states": {"type": "list", "elements": "str"},
+            "majority": {"type": "int"},
         },
         supports_check_mode=True,
     )
     p = module.params
+    rule = p["confirmed"], p["voting_states"], p["majority"]
     end = time.monotonic() + p["seconds"]
-    while (verdict := judge(p["node"], read_guards(p["node"], p["others"]), p["confirmed"])).why and time.monotonic() < end:
+    while (verdict := judge(p["node"], read_guards(p["node"], p["others"]), *rule)).why and time.monotonic() < end:
         time.sleep(1)
     if verdict.why:
         module.fail_json(

@@ -1,12 +1,12 @@
 """Preflight names a misconfigured alert receiver and the cause, without showing secrets. Covers hosts with and without amtool."""
 
 import pytest
+from holdfast_ops import receivers as check
 from monitor_host import LOCAL, REQUIRED, ROLE, install
 from plays import run_play
 from role_modules import load
 
 amtool = load("monitoring", "monitoring_amtool")
-check = load("monitoring", "monitoring_check_receivers", "action_plugins")
 SECRET = "T0-s3cr3t-b9"
 URL = f"http://127.0.0.1:9/hook/{SECRET}"
 MAIL = {"to": "a@localhost", "from": "b@localhost", "smarthost": "localhost:25"}

@@ -7,6 +7,8 @@ import subprocess
 import pytest
 import redis
 import redis_tasks
+from holdfast.nodes.guard import VOTING
+from holdfast.nodes.status import majority
 from plays import run_play
 from programs import write_program
 from role_modules import load_file
@@ -15,7 +17,6 @@ from runs import ROOT
 MODULE = load_file("roles/redis_node/library/redis_node_voters.py")
 NODES = ("db_g1", "db_g2", "db_g3")
 EARLIER = "e" * 40
-TASKS = ROOT / "roles/redis_node/tasks/majority.yml"
 
 
 def node(name, state="member", epoch=1, membership=1, confirmed="run", region="east"):
@@ -27,7 +28,7 @@ def check_restart(target="db_g1", confirmed=True, nodes=NODES, **others):
     states = {name: node(name) for name in nodes}
     for name, one in others.items():
         states[name] = one if one is None or isinstance(one, MODULE.Said) else node(name, **one)
-    return MODULE.judge(target, states, confirmed)
+    return MODULE.judge(target, states, confirmed, VOTING, majority(len(states)))
 
 
 def test_two_confirmed_members_of_three_are_enough():
@@ -140,6 +141,8 @@ def run(nodes, seconds=0.0):
         "others": [entry for name, (_, entry) in nodes.items() if name != "db_g1"],
         "confirmed": True,
         "seconds": seconds,
+        "voting_states": VOTING,
+        "majority": 2,
     }
     command = [ROOT / ".venv/bin/python", ROOT / "roles/redis_node/library/redis_node_voters.py"]
     text = json.dumps({"ANSIBLE_MODULE_ARGS": given})
@@ -168,14 +171,13 @@ def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
 
 
 def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
-    play = {"tasks": [{"ansible.builtin.include_tasks": str(TASKS)}]}
+    play = {"tasks": [{"ansible.builtin.include_role": {"name": "redis_node", "tasks_from": "majority", "rolespec_validate": False}}]}
     entries = [one for _, one in nodes.values()]
-    play["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
+    play["tasks"][0]["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
     play["module_defaults"] = {"redis_node_voters": {"seconds": 1}}
 
     def start(running="the container"):
-        given = {"ANSIBLE_LIBRARY": str(ROOT / "roles/redis_node/library"), "RUNNING": running}
-        done = run_play(tmp_path, play, **given)
+        done = run_play(tmp_path, play, RUNNING=running)
         return done.returncode, " ".join(done.stdout.split())
 
     code, output = start()

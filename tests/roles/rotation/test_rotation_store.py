@@ -7,11 +7,9 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast_ops.vault import rotation
 from holdfast_ops.vault.file import Vault
 from holdfast_ops.vault.keys import Key
-from role_modules import load_file
-
-rotation = load_file("roles/rotation/action_plugins/rotation_store.py")
 
 VARIABLES = [name for names in rotation.KINDS.values() for name in names]
 NAMES = {name: f"vault_{name}" for name in [*VARIABLES, *(f"{name}_previous" for name in rotation.OVERLAPPING), "app_api_tokens"]}
