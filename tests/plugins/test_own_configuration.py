@@ -84,3 +84,17 @@ def test_a_setting_that_hides_our_variables_is_refused_with_a_fix_that_works(tmp
     assert done.returncode == 2 and setting.partition("=")[0] in done.stderr and "PLAY" not in done.stdout, done.stdout + done.stderr
     [config] = re.findall(r"ANSIBLE_CONFIG=(\S+)", done.stderr)
     assert play(tmp_path, [setting], *options, ANSIBLE_CONFIG=config).returncode == 0
+
+
+def test_a_single_linked_role_finds_the_shared_filters_and_modules_without_any_configuration(tmp_path):
+    (tmp_path / "linked").symlink_to(ROOT / "roles/audit")
+    (tmp_path / "own.yml").write_text("""
+- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {import_role: {name: linked}, when: false}
+    - {compose_status: {}, when: false}
+    - assert: {that: "['public'] | dns_failover_routed({'public': 'private'}) == ['private']"}
+""")
+    done = play(tmp_path, [], "own.yml", ANSIBLE_ROLES_PATH=str(tmp_path))
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -2,11 +2,11 @@
 
 import json
 import re
-import runpy
 import sysconfig
 import tomllib
 from pathlib import Path
 
+import ansible_patches
 from conftest import ROOT, Break, rule_tests
 from holdfast_cli import NEWEST_PYTHON, OLDEST_PYTHON
 from packaging.requirements import Requirement
@@ -95,7 +95,7 @@ def test_pip_and_the_launchers_accept_the_same_pythons():
 
 
 def test_the_patches_accept_exactly_the_pinned_dependency_versions():
-    tested = runpy.run_path(str(ROOT / "plugins/ansible_patches/__init__.py"))["TESTED"]
+    tested = ansible_patches.TESTED
     for name, series in tested.items():
         pinned = re.findall(rf"^{name}==(\d+)\.(\d+)", (ROOT / "requirements.txt").read_text(), re.M)
         assert {(int(major), int(minor)) for major, minor in pinned} == series

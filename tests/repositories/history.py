@@ -11,19 +11,15 @@ import json
 import os
 import struct
 import subprocess
-import sys
 import time
 from datetime import UTC, datetime
 from pathlib import Path
 
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.poly1305 import Poly1305
-from loaded_ansible import ROOT
-
-sys.path.insert(0, str(ROOT / "app/src"))
-
 from holdfast import moments
 from holdfast.backup import sets
+from loaded_ansible import ROOT
 
 #: Time between backups. By default the backup timer fires every three to four minutes.
 INTERVAL_SECONDS = 210

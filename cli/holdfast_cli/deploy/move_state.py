@@ -5,7 +5,6 @@ nothing is deleted.
 """
 
 import argparse
-import hashlib
 import json
 import os
 import re
@@ -19,6 +18,7 @@ from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.files import write_atomically
 from holdfast_ops.inventory import team
+from holdfast_ops.vault import token_hash
 
 from .. import playbook
 from ..progress import Report
@@ -136,7 +136,7 @@ def _checked_ca(state: State) -> dict[str, bytes]:
 def _accepted_token(state: State) -> str:
     """The runbooks' token. Empty if its file is missing or the service would reject it."""
     token = state.token_file.read_text(errors="replace").strip() if os.access(state.token_file, os.R_OK) else ""
-    return token if hashlib.sha256(token.encode()).hexdigest() in state.token_hashes else ""
+    return token if token_hash(token) in state.token_hashes else ""
 
 
 def _copy(files: dict[str, bytes], target: Path) -> None:

@@ -6,7 +6,6 @@ Runs in Holdfast's Python environment with app/src on its path, so that the serv
 import argparse
 import contextlib
 import fcntl
-import hashlib
 import json
 import os
 import re
@@ -24,7 +23,7 @@ from holdfast.settings import ROLES, parse_tokens
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.files import write_atomically
-from holdfast_ops.vault import keys, leftovers, revocations
+from holdfast_ops.vault import keys, leftovers, revocations, token_hash
 from holdfast_ops.vault.file import Vault
 
 from ..progress import answered
@@ -57,7 +56,7 @@ class Tokens:
         return (self.store / self.name if self.store.is_dir() else self.store).resolve()
 
     def is_for_runbooks(self, entry: Entry) -> bool:
-        return bool(entry["sha256"] == _sha256(self.runbooks_token))
+        return bool(entry["sha256"] == token_hash(self.runbooks_token))
 
 
 def main(command: str, arguments: Sequence[str]) -> int:
@@ -150,7 +149,7 @@ def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command:
         if prefix.endswith("*"):
             raise Problem(f"the prefix {prefix} is not a pattern, and would allow only keys with that *", "leave out the *", code=2)
     token = secrets.token_hex(32)
-    entry = {"name": given.name, "role": given.role, "sha256": _sha256(token), "prefixes": given.prefix, "rate_limit": given.rate_limit}
+    entry = {"name": given.name, "role": given.role, "sha256": token_hash(token), "prefixes": given.prefix, "rate_limit": given.rate_limit}
     entry = {field: value for field, value in entry.items() if value is not None}  # older images refuse an unknown field
     try:
         parse_tokens(json.dumps([entry]))
@@ -218,7 +217,3 @@ def _locked(inventory: Path) -> Iterator[None]:
         yield
     finally:
         os.close(descriptor)
-
-
-def _sha256(token: str) -> str:
-    return hashlib.sha256(token.encode()).hexdigest()

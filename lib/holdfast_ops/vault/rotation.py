@@ -1,7 +1,6 @@
 """The stages of a secret rotation (accept, use, drop), and the stores that hold its values and progress."""
 
 import datetime
-import hashlib
 import json
 import secrets
 import string
@@ -11,6 +10,7 @@ from typing import Any
 import yaml
 
 from ..files import write_atomically
+from . import token_hash
 from .file import Vault
 
 STAGES = ["accept", "use", "drop"]
@@ -65,11 +65,11 @@ def accept(stored: Store, kinds: list[str], tokens_directory: Path) -> Store:
         for entry in stored[TOKENS]:
             name, token, file = entry["name"], random_text(43), tokens_directory / entry["name"]
             rotation["tokens"][name] = token
-            if file.is_file() and sha256(file.read_text().strip()) == entry["sha256"]:
+            if file.is_file() and token_hash(file.read_text().strip()) == entry["sha256"]:
                 rotation["retired_tokens"][name] = file.read_text().strip()
             elif name == drill_client(stored):
                 rotation["retired_tokens"][name] = stored[DRILL_TOKEN]
-            listed += [entry | {"sha256": sha256(token)}, entry | {"name": name + OLD}]
+            listed += [entry | {"sha256": token_hash(token)}, entry | {"name": name + OLD}]
         after[TOKENS] = listed
     return after | {ROTATION: rotation}
 
@@ -94,12 +94,8 @@ def drop(stored: Store) -> Store:
 
 def drill_client(stored: Store) -> str:
     """The name of the client whose token the runbooks use; empty if the store does not hold that token."""
-    digest = sha256(stored[DRILL_TOKEN]) if DRILL_TOKEN in stored else None
+    digest = token_hash(stored[DRILL_TOKEN]) if DRILL_TOKEN in stored else None
     return next((str(entry["name"]).removesuffix(OLD) for entry in stored.get(TOKENS, []) if entry["sha256"] == digest), "")
-
-
-def sha256(text: str) -> str:
-    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def write(path: Path, text: str) -> None:
@@ -181,5 +177,5 @@ def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str]
         "kinds": rotation.get("kinds", kinds or [*KINDS, "tokens"]),
         "given": {name: value for name, value in stored.items() if name != ROTATION},
         "retired": rotation.get("retired", {}) | {"tokens": rotation.get("retired_tokens", {})},
-        "tokens": {name: token for name, token in rotation.get("tokens", {}).items() if sha256(token) in accepted},
+        "tokens": {name: token for name, token in rotation.get("tokens", {}).items() if token_hash(token) in accepted},
     }

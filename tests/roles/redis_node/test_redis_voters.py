@@ -171,13 +171,13 @@ def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
 
 
 def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
-    play = {"tasks": [{"ansible.builtin.include_role": {"name": "redis_node", "tasks_from": "majority", "rolespec_validate": False}}]}
+    quick = {"module_defaults": {"redis_node_voters": {"seconds": 1}}}
+    play = {"tasks": [{"ansible.builtin.include_role": {"name": "redis_node", "tasks_from": "majority", "apply": quick}}]}
     entries = [one for _, one in nodes.values()]
     play["tasks"][0]["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
-    play["module_defaults"] = {"redis_node_voters": {"seconds": 1}}
 
     def start(running="the container"):
-        done = run_play(tmp_path, play, RUNNING=running)
+        done = run_play(tmp_path, play, RUNNING=running, ANSIBLE_STRATEGY="mitogen_linear")
         return done.returncode, " ".join(done.stdout.split())
 
     code, output = start()

@@ -13,11 +13,6 @@ FIRE, FLOOD = "| it burns | `fire.yml`: puts it out |\n", "| it rains, or drips 
 SYNTAX_OK, SYNTAX_ERROR = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING]: x\n[ERROR]: the role 'pump'\nwas not found"}
 
 
-@pytest.fixture(scope="module")
-def filters():
-    return checklist
-
-
 @pytest.mark.parametrize(
     ("table", "files", "syntax_check", "passed", "expected"),
     [
@@ -30,12 +25,12 @@ def filters():
         (FIRE, "fire", {"msg": "no such command"}, False, "no such command"),
     ],
 )
-def test_the_incident_table_must_match_the_runbook_files(filters, tmp_path, table, files, syntax_check, passed, expected):
+def test_the_incident_table_must_match_the_runbook_files(tmp_path, table, files, syntax_check, passed, expected):
     if table is not None:
         (tmp_path / "README.md").write_text(f"| incident | runbook |\n| --- | --- |\n{table}")
     for name in files.split():
         (tmp_path / f"{name}.yml").touch()
-    item = filters.runbooks_item(str(tmp_path), syntax_check)
+    item = checklist.runbooks_item(str(tmp_path), syntax_check)
     assert item["passed"] == passed and expected in item["evidence"], item
 
 
