@@ -177,7 +177,7 @@ def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, t
     play["tasks"][0]["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
 
     def start(running="the container"):
-        done = run_play(tmp_path, play, RUNNING=running, ANSIBLE_STRATEGY="mitogen_linear")
+        done = run_play(tmp_path, play, RUNNING=running)
         return done.returncode, " ".join(done.stdout.split())
 
     code, output = start()
