@@ -33,7 +33,6 @@ def apply(plays: list[Any], warn: Callable[[str], None]) -> None:
         if directory not in map(os.path.realpath, loader.config):
             loader.add_directory(directory)
     filter_loader.add_directory(f"{ROOT}/roles/_common/filter_plugins")  # for plays that use a filter before any role
-    list(filter_loader.all())  # import the filters now, or each forked worker would
     for play in plays:
         # Force handlers, or a failed run can change a file without reloading its service, and no later run would reload it.
         play.force_handlers = True

@@ -25,6 +25,7 @@ from ansible.plugins.callback import CallbackBase
 runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
 from ansible_patches import ROOT, is_tested, play_settings
+from holdfast_ops import filters
 
 #: List both: runbooks/group_vars is a symlink in a checkout, but a separate directory in the wheel.
 DEFAULTS = {ROOT / "playbooks/group_vars", ROOT / "runbooks/group_vars"}
@@ -76,3 +77,4 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if is_tested():
             play_settings.select_precedence(ours=is_ours(play))
+        filters.load()  # import the filters' modules here, or each forked worker would
