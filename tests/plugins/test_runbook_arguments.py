@@ -11,7 +11,7 @@ import sys
 import pytest
 from ansible.parsing.splitter import parse_kv
 from holdfast.escaping import printable
-from holdfast_ops.runbook import evidence_text, extra_vars, runbook_arguments
+from holdfast_ops.runbook import arguments, evidence_text, extra_vars
 from loaded_ansible import playbook
 from runbook_stage import RUNBOOK_ARGUMENTS, Stage
 from runs import ROOT, Runs
@@ -42,7 +42,7 @@ def as_ansible_reads(words):
 
 
 def refusal(runbook, **given):
-    return runbook_arguments.refusal([], given, ROOT / f"runbooks/{runbook}.yml")
+    return arguments.refusal([], given, ROOT / f"runbooks/{runbook}.yml")
 
 
 def test_free_text_extra_vars_are_not_templated_in_tasks_or_in_the_rollback(tmp_path):
@@ -142,7 +142,7 @@ def test_the_plan_shows_no_invisible_character():
 )
 def test_common_spellings_are_normalized(given, changed):
     hosts = {"a1.east.example": ["192.0.2.1", "a"], "b1.east.example": ["192.0.2.2", "b"], "a1.west.example": ["192.0.2.3", "d"]}
-    assert runbook_arguments.normalized(given, lambda: hosts) == changed
+    assert arguments.normalized(given, lambda: hosts) == changed
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import sys
 
 from holdfast.agent import record
 from holdfast.region.lease import AGENT, CLAIMED, Record
-from holdfast_ops.runbook import runbook_record
+from holdfast_ops.runbook.record import new as new_record
 from programs import succeeded
 from runs import ROOT
 
@@ -31,4 +31,4 @@ def test_an_automatic_failover_record_has_every_field_of_a_runbook_record(tmp_pa
     note = {"at": 1_800_000_000, "agent": "west/db_g1", "from": "east", "silence_seconds": 6, "plan": []}
     record.write(tmp_path, Record(CLAIMED, "west", 2, 11, AGENT, json.dumps(note)), note["at"] + 8)
     [written] = tmp_path.glob("*-dr_failover/record.json")
-    assert set(json.loads(written.read_text())) >= set(runbook_record.new("dr_failover", "", "", "", {}))
+    assert set(json.loads(written.read_text())) >= set(new_record("dr_failover", "", "", "", {}))

@@ -14,7 +14,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.template import Templar
 
-from .runbook_console import lines
+from .console import lines
 from .summary import Row
 
 #: Actions whose message is written for the operator, and gives both cause and fix.

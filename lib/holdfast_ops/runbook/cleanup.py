@@ -16,7 +16,7 @@ from typing import Any
 
 import yaml
 
-from .runbook_child import Launcher, wait
+from .child import Launcher, wait
 
 ROOT = Path(__file__).resolve().parents[3]
 PLAYBOOK, ROLLBACK_SECONDS, MODULE_SECONDS = "put_back.yml", 600, 90

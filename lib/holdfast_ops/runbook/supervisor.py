@@ -1,0 +1,354 @@
+"""Supervises a runbook: checks its arguments, stops it after a failed phase, records it, and prints its progress and result.
+
+Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable HOLDFAST_RUN, which Ansible's
+workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open on, so even a killed run leaves a record.
+
+The gate that stops the run is plugins/ansible_patches/runbook_gate.py. A run that stops before phase 5 Switch is rolled back.
+"""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import datetime
+import functools
+import getpass
+import json
+import os
+import re
+import signal
+import socket
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from ansible import context
+from ansible.errors import AnsibleError
+from ansible.plugins.callback import CallbackBase
+from ansible.template import Templar
+from ansible_patches import require_tested, runbook_gate
+from ansible_patches.runbook_data import custom_stats, load_extra_vars
+
+from .. import paths
+from ..version import commit
+from . import arguments, cleanup, drill_evidence, operator_key, record, stop, summary
+from .child import Launcher
+from .console import Console
+from .record import HIDDEN, Phase, Task, now, without_secrets
+
+#: Parses a play's name into its phase number and title: "5 Switch: DNS" gives 5 and "Switch".
+PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
+#: Actions that contact no host. Their time counts as Ansible overhead.
+CONTROLLER_ACTIONS = re.compile(
+    r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)"
+)
+#: The module that maintains the lock. Its changes do not count as changes made by the runbook.
+LOCK = "runbook_lock"
+OPEN, SWITCH, CLOSE = 1, 5, 8
+
+
+def host_aliases(playbook: Any) -> dict[str, list[str]]:
+    """Inventory name -> the host's address and zone, which alerts and logs show in place of the name."""
+    manager = playbook.get_plays()[0].get_variable_manager()
+    found: dict[str, list[str]] = {}
+    for host in manager._inventory.get_hosts():
+        found[host.name] = []
+        with contextlib.suppress(AnsibleError):  # the first task reports an unreadable vault or variable
+            known = manager.get_vars(host=host)
+            template = Templar(playbook._loader, variables=known).template
+            found[host.name] = [
+                str(template(known[name])) for name in ("ansible_host", "address", "public_address", "zone") if name in known
+            ]
+    return found
+
+
+def normalize_arguments(playbook: Any) -> None:
+    """Normalize the -e arguments in place. Ansible parses them once, and every play reads that same dictionary."""
+    given = load_extra_vars(playbook._loader)
+    given.update(arguments.normalized(given, lambda: host_aliases(playbook)))
+
+
+class Supervisor(CallbackBase):
+    """Follows one run; does nothing for playbooks outside a directory named runbooks."""
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.run: dict[str, Any] = {}
+        self.record: dict[str, Any] = {}
+        self.record_file: Path | None = None  # set once phase 1 Open has succeeded
+        self.phases: list[Phase] = []
+        self.phase: Phase | None = None
+        self.task: Task | None = None
+        self.failures: dict[str, stop.Failure] = {}  # host -> its last failure in this play, even if rescued
+        self.unreachable: dict[str, stop.Failure] = {}  # host -> the task at which it became unreachable
+        self.down: set[str] = set()  # hosts that did not answer a probe
+        self.stop: stop.Stop | None = None  # set when a play fails
+        self.undo: list[cleanup.Undo] = []  # rollback steps, in the order of the changes they undo
+        self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
+        self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
+        self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
+        self.closed = self.done = False
+
+    # Ansible's callback events.
+
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        path = Path(playbook._file_name).resolve()
+        if path.name == cleanup.PLAYBOOK or path.parent.name == "runbooks":
+            require_tested()
+        if path.name == cleanup.PLAYBOOK:  # a rollback playbook is not a new run, but gets the failed run's arguments
+            normalize_arguments(playbook)
+        else:
+            os.environ.pop("HOLDFAST_RUN", None)
+        if path.parent.name != "runbooks":
+            self.disabled = True
+            return
+        if refusal := arguments.refusal(sys.argv, load_extra_vars(playbook._loader), path):
+            self._display.display(f"{refusal}\nNothing was changed.", color="red", stderr=True)
+            raise SystemExit(2)
+        normalize_arguments(playbook)
+        if context.CLIARGS.get("start_at_task"):
+            raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
+        stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
+        operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
+        gate = runbook_gate.Gate(self._passed, finished=lambda: self.closed)
+        gate.install()
+        self.launcher = Launcher(playbook._loader, gate.passwords)
+        self._start_module = functools.partial(cleanup.start_module, self.launcher, self._display.warning)
+        given = dict(load_extra_vars(playbook._loader))
+        self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
+        self.run["given"] = sorted(given)
+        os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
+        inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
+        self.record = record.new(path.stem, operator, commit(), inventory, given)
+        self.console = Console(self._display)
+        self.console.progress(f"Running {path.stem}. Ansible's output goes to {self.console.log}")
+        atexit.register(self._interrupted)
+        signal.signal(signal.SIGTERM, functools.partial(self._terminated, signal.getsignal(signal.SIGTERM)))
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        self.failures.clear()
+        # Plays imported from outside runbooks/ belong to the current phase.
+        if Path(play.get_path().rpartition(":")[0]).parent.name == "runbooks":
+            self._enter_phase(str(play.get_name()).strip())
+
+    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
+        parent = task._parent
+        while parent is not None:
+            if type(parent).__name__ == "Block" and PHASE.fullmatch(str(parent.name or "")):
+                self._enter_phase(str(parent.name))
+                break
+            parent = parent._parent
+        started = time.monotonic()
+        self.task = Task(str(task.get_name()), bool(CONTROLLER_ACTIONS.fullmatch(task.action)), task.action == LOCK, started, started)
+        if self.phase:
+            self.phase.tasks.append(self.task)
+            title = "" if task.action.endswith("pause") else f"{self.phase.number} {self.phase.title}"
+            self.console.status(title, self.task.name, self.phase.start_clock)
+
+    def v2_playbook_on_handler_task_start(self, task: Any) -> None:
+        self.v2_playbook_on_task_start(task, False)
+
+    def v2_runner_on_ok(self, result: Any) -> None:
+        self._task_ended(skipped=False, acted=bool(result._result.get("changed")))
+        task = result._task
+        if task.action.rpartition(".")[2] == "debug" or "success_msg" in task.args:  # a message for the operator
+            for item in result._result.get("results") or [result._result]:
+                if item.get("msg") and not item.get("skipped"):
+                    self.console.message("" if task.run_once else result._host.get_name(), item["msg"])
+        data = custom_stats(result).get("holdfast_evidence")
+        if isinstance(data, dict):
+            self._on_role_data(result._host.get_name(), data, bool(result._task_fields.get("become")))
+
+    def v2_runner_on_skipped(self, result: Any) -> None:
+        self._task_ended(skipped=True)
+
+    def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._task_ended(skipped=False, acted=True)
+        if not ignore_errors:
+            self.failures[result._host.get_name()] = stop.Failure.of(result)
+
+    def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._task_ended(skipped=False, acted=True)
+        self.unreachable.setdefault(result._host.get_name(), stop.Failure.of(result))
+
+    def _passed(self, outcome: runbook_gate.Outcome) -> bool:
+        """Whether the run may continue. Phases 1 Open and 8 Close tolerate unreachable hosts, unless the play needs all of them."""
+        self.console.status()
+        number = self.phase.number if self.phase else None
+        if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.aborted)):
+            return True
+        title = f"phase {number} {self.phase.title}" if self.phase else f"the play {outcome.play.get_name()}"
+        found = {host: self.failures[host] for host in sorted(outcome.failed) if host in self.failures}
+        found = found or {host: self.unreachable[host] for host in sorted(outcome.lost) if host in self.unreachable}
+        self.stop = stop.Stop(title, number, found, lost=not outcome.failed, next_step=stop.next_step(outcome.play))
+        return False
+
+    def v2_playbook_on_stats(self, stats: Any) -> None:
+        self._end_phase()
+        failure = self._handle_failure(self.stop) if self.stop else []
+        self._finish("passed" if self.closed and not self.stop else "failed")
+        if self.locked:
+            self._release_lock()
+            self._write()
+        if self.record_file and self.record["drill"]:
+            self.console.status("Writing the report")
+            drill_evidence.stop_client(self.record_file.parent)
+            self._publish_drill()
+        elif self.record_file:
+            with self._sharing():
+                self.console.status("Sending the record to the monitors")
+        checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
+        self.console.summary(self._result() or checked, failure)
+
+    def _result(self) -> list[summary.Row]:
+        """The summary rows. Rereads record.json, because a drill's report adds measurements and may change the verdict."""
+        return summary.rows(json.loads(self.record_file.read_text()), self.record_file.parent) if self.record_file else []
+
+    def _handle_failure(self, stopped: stop.Stop) -> list[summary.Row]:
+        """Roll back what can be rolled back; returns the cause and the next step."""
+        # A runbook without phase 5 changes nothing irreversibly.
+        switch_started = any(phase.number == SWITCH for phase in self.phases) and any(
+            phase.number >= SWITCH and phase.acted for phase in self.phases
+        )
+        undo = [one for one in self.undo if one.always or not switch_started]
+        state = stop.state(stopped, switch_started, rolled_back=bool(undo))
+        if undo and self.record_file:
+            self.console.say("Cleaning up ..." if switch_started else "Rolling back ...")
+            self.console.status("Running put_back.yml")
+            state = cleanup.roll_back(self.launcher, self.record_file.parent, undo, set(self.unreachable)) or state
+        if (self.record["fault"] or {}).get("kind") == "power" and not switch_started and "zone" not in self.record["fault"]:
+            state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
+        self.record |= {"failed_phase": stopped.title, "failed_hosts": list(stopped.failures), "stopped": stopped.recorded(state)}
+        return stopped.shown(state)
+
+    def _publish_drill(self) -> None:
+        assert self.record_file
+        drill_evidence.write_reports(self.record_file.parent, self._display.warning)
+        upload = functools.partial(self._upload_metrics, self.metrics["hosts"])
+        with self._sharing():
+            drill_evidence.publish_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self._display.warning)
+
+    @contextlib.contextmanager
+    def _sharing(self) -> Iterator[None]:
+        """Exchange records with the monitors while the block runs. A monitor that misses this record gets it with the next run."""
+        assert self.record_file
+        hosts = self.shared.get("hosts", [])
+        given = {"local": str(self.record_file.parents[1]), "directory": self.shared.get("directory", "")}
+        down = self.down.union(self.unreachable)
+        wait = self._start_module([host for host in hosts if host not in down], self.metrics["become"], "share_records", given)
+        yield
+        if left := wait() + [host for host in hosts if host in down]:
+            self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
+
+    def _upload_metrics(self, hosts: list[str], text: str) -> list[str]:
+        return self._start_module(hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text})()
+
+    # Data from role `evidence`.
+
+    def _on_role_data(self, host: str, data: dict[str, Any], become: bool) -> None:
+        if opened := data.get("open"):
+            self.locked[host] = (become, opened["lock_file"])
+            if not self.record_file:
+                self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
+                self.metrics = opened.get("metrics", {}) | {"become": become}
+                self.shared = opened.get("records", {})
+                self.record_file = Path(opened["directory"]) / self.run["name"] / "record.json"
+                self.record_file.parent.mkdir(parents=True)
+                self.record["previous_run"] = record.previous(self.record_file.parent)
+                self.record |= operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
+            if opened.get("taken_over"):
+                self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
+        if self.record_file and "close" in data:
+            self.locked.pop(host, None)
+            self.closed = True
+        self.down.update(data.get("down") or ())
+        for one in data.get("undo") or []:
+            cleanup.remember(self.undo, host, one, become)
+        for name in ("facts", "targets") if self.record_file else ():
+            self.record[name].update(without_secrets(data.get(name) or {}))
+        self.record["fault"] = data.get("fault") or self.record["fault"]
+        for name, value in (data.get("measured") or {}).items():
+            if name in ("rto_seconds", "rpo_seconds", "lost_acked_writes"):
+                self.record[name] = value
+        self._write()
+
+    # Bookkeeping.
+
+    def _enter_phase(self, title: str) -> None:
+        found = PHASE.fullmatch(title)
+        number = int(found[1]) if found else None
+        if self.phase and self.phase.number == number:
+            return
+        self._end_phase()
+        self.phase = None
+        if found:
+            self.phase = Phase(int(found[1]), found[2])
+            self.phases.append(self.phase)
+        self._write()
+
+    def _end_phase(self, **shown: str) -> None:
+        if self.phase and self.phase.end_clock is None:
+            self.phase.end()
+            self.console.phase(self.phase.report(failed=bool(self.stop)) | shown)
+
+    def _task_ended(self, skipped: bool, acted: bool = False) -> None:
+        if self.phase and self.task and acted and not (self.task.is_overhead or self.task.lock) and not context.CLIARGS.get("check"):
+            self.phase.acted = True
+        if self.task:
+            self.task.last = time.monotonic()
+            self.task.skipped = self.task.skipped and skipped
+
+    def _write(self) -> None:
+        if not self.record_file:
+            return
+        failed_phase = self.stop.number if self.stop else None
+        self.record["phases"] = [phase.report(phase.number == failed_phase) for phase in self.phases]
+        if self.unreachable:
+            self.record["facts"]["unreachable_hosts"] = sorted(self.unreachable)
+        new = self.record_file.with_suffix(".new")
+        new.write_text(json.dumps(self.record, indent=2, default=lambda _: HIDDEN) + "\n")
+        new.replace(self.record_file)
+
+    def _finish(self, verdict: str) -> None:
+        self.done = True
+        self.record |= {"ended": now(), "verdict": verdict, "failed_task": self.stop.task if self.stop else None}
+        self._write()
+
+    def _interrupted(self, report: bool = True) -> None:
+        """Record a run whose process is exiting early. The lock is kept, because a step may be half done."""
+        if self.done or os.getpid() != self.run["pid"]:
+            return
+        self.console.status()
+        self.console.progress("")
+        self._end_phase(result="interrupted")
+        self._finish("interrupted")
+        if not self.record_file:
+            return
+        drill = self.record["drill"]
+        if drill:
+            drill_evidence.stop_client(self.record_file.parent)
+        cause = f"The run was interrupted, and was not rolled back. It still holds the lock on {', '.join(self.locked) or 'no host'}."
+        again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill else ".")
+        with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the report
+            if drill and report:
+                self._publish_drill()
+        self.console.summary(self._result(), [("Cause", cause), ("Next", again + stop.same_command())])
+
+    def _terminated(self, ansibles_handler: Any, number: int, frame: Any) -> None:
+        """Record the interruption on SIGTERM, then call Ansible's handler, which kills the process without running exit handlers."""
+        try:
+            self._interrupted(report=False)
+        finally:
+            ansibles_handler(number, frame)
+
+    def _release_lock(self) -> None:
+        """Release the lock on the hosts that phase 8 Close did not reach."""
+        left = []
+        for become, path in sorted(set(self.locked.values())):
+            hosts = [host for host, where in self.locked.items() if where == (become, path)]
+            left += self._start_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})()
+        if left:
+            self.record["facts"]["lock_left_on"] = left
+            self._display.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")
