@@ -6,9 +6,6 @@
 # Duration: 15 minutes, plus a full data transfer for each node that joins or leaves. Every app instance is replaced twice.
 # Rollback: change_zones.yml (with the previous inventory)
 # Command: holdfast-deploy run change_zones -i INVENTORY -e 'reason="survive the loss of two zones"'
-# Options:
-#   gone=<address>,...       departing hosts that are permanently lost, with any AP writes only they had; they must stay off
-#   confirm=<active region>  skip the prompt
 #
 # New hosts must be empty, with their SSH keys in known_hosts. Departing hosts must be out of the inventory but still running; they are
 # reached by address. Repeat the command to resume an interrupted run, or revert the inventory first to roll it back.
@@ -16,6 +13,10 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      gone: {type: list, metavar: <address>, help: "departing hosts that are permanently lost, with any AP writes only they had; they must stay off"}
+      confirm: {metavar: <active region>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
@@ -25,7 +26,6 @@
   hosts: &all zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -34,7 +34,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -60,7 +59,6 @@
   hosts: &leaving "{{ 'leaving' if 'leaving' in groups | default([]) else '!all' }}"
   become: true
   any_errors_fatal: true
-  tags: always
   vars:
     next_step: run the same command again, adding -e gone=<address> if that host is permanently lost
   tasks:
@@ -74,7 +72,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -86,7 +83,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Mark the change as started
       ansible.builtin.import_role: {name: membership, tasks_from: begin}
@@ -104,7 +100,6 @@
   hosts: *leaving
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Drain the departing zones
       ansible.builtin.import_role: {name: membership, tasks_from: drain}
@@ -120,7 +115,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   vars:
     next_step: run the same command again to resume, or revert the inventory first to roll back
   tasks:
@@ -144,7 +138,6 @@
   hosts: zones
   become: true
   serial: 1
-  tags: always
   tasks:
     - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
@@ -165,7 +158,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that every node and zone is healthy
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
@@ -178,7 +170,6 @@
   hosts: *leaving
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - &retire
       name: Remove the nodes that have left
@@ -193,7 +184,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Reconfigure the remaining nodes
       ansible.builtin.include_role: {name: redis_node}
@@ -210,7 +200,6 @@
 - name: "8 Close: release the lock"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -7,25 +7,21 @@
 # Duration: 4 minutes for three zones.
 # Rollback: roll_back.yml
 # Command: holdfast-deploy run deploy -i INVENTORY -e 'reason="the new release"'
-# Options:
-#   --check       show what would change
-#   to=<version>  deploy an earlier or rolled-back version instead of the one that images.yml recorded
 #
 # Redis nodes keep their image, because an older Redis may be unable to read a newer one's files. playbooks/zones.yml upgrades them.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      to: {type: version, choices: [previous], help: "a version in versions.lock.yml, such as 3f2a91c2-5b1e0c (default: what images.yml recorded)"}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ to | default('') | trim | lower is match('^$|^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
-            say: >-
-              '{{ to | default('') }}' is not a version. Omit it to deploy what playbooks/images.yml recorded, or give -e to=<version in the inventory's
-              versions.lock.yml>, such as 3f2a91c2-5b1e0c.
           - right: "{{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
               {{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e: it could not be rolled back,
@@ -34,7 +30,6 @@
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -43,7 +38,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -72,7 +66,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -112,7 +105,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars:
     gets_app: "{{ 'app' in versions_outdated_images and not ansible_check_mode }}"
     gets_edge: "{{ 'edge' in versions_outdated_images and not ansible_check_mode }}"
@@ -164,7 +156,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
@@ -189,7 +180,6 @@
   hosts: operations[0]
   become: true
   ignore_unreachable: true
-  tags: always
   tasks:
     - name: Store the inventory for the recovery kit
       when: backup_wanted | bool
@@ -211,7 +201,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

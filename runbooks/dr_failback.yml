@@ -6,39 +6,31 @@
 # Duration: a minute, plus a full resync of the region's nodes (about a minute per few GB).
 # Rollback: dr_failback.yml (to the other region)
 # Command: holdfast-deploy run dr_failback -i INVENTORY -e to=east -e 'reason="east has power again"'
-# Options:
-#   replay=safe|none             write unreplicated writes back where the key has not changed since, or write none back
-#   dns_failover_epoch=<number>  only when a name server asks for it
-#   confirm=<region>             skip the prompt
-#   drill=true                   measure the switchover, if the inventory allows drills
 #
 # The hosts switch by themselves, so losing this machine or pressing Ctrl-C in phase 5 does not stop the switch.
 #
 # Unreplicated writes on the returning region are exported to the evidence directory before the resync overwrites them. If there are any,
 # the run stops, reports how many, and asks for the replay option.
-
-# A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
+  vars:
+    runbook_arguments:
+      to: {type: region, required: true, help: the region that becomes active}
+      replay: {type: keyword, choices: [safe, none], help: "write unreplicated writes back where the key has not changed since, or write none back"}
+      dns_failover_epoch: {metavar: <number>, help: only when a name server asks for it because DNS holds a higher epoch}
+      confirm: {metavar: <region>, help: skip the prompt}
+      drill: {type: boolean, help: measure the switchover if the inventory allows drills}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region that should become active: -e to={{ regions_there | join(' or -e to=') }}."
-          - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
-            say: "replay is '{{ replay | default('') }}'. Use -e replay=safe or -e replay=none, or omit it."
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -51,7 +43,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Wait for the workers of an interrupted run
       ansible.builtin.import_role: {name: region, tasks_from: switchover_idle}
@@ -63,7 +54,6 @@
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -90,7 +80,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that all name servers answer and agree
       ansible.builtin.import_role: {name: dns_failover, tasks_from: verify}
@@ -102,7 +91,6 @@
 - name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -119,7 +107,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Start the region fenced and export its unreplicated writes
       ansible.builtin.import_role: {name: region, tasks_from: come_back}
@@ -142,7 +129,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Answer with whichever region is healthy
       ansible.builtin.import_role: {name: dns_failover, tasks_from: switchover}
@@ -151,7 +137,6 @@
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &switch {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}"}
   tasks:
     - name: Renew the lock
@@ -165,7 +150,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars:
     <<: *switch
     next_step: run `holdfast-deploy health -i INVENTORY`, which shows the active region and what is left to do
@@ -178,7 +162,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars:
     dns_failover_region: "{{ to }}"
     dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"
@@ -193,7 +176,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars:
     <<: *switch
     redis_node_planned: true
@@ -207,7 +189,6 @@
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars:
     next_step: &stand_by >-
       make the old region the standby, as {{ to }} is already active:
@@ -220,7 +201,6 @@
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {next_step: *stand_by}
   tasks:
     - name: Make the remaining old primaries replicas, one full resync at a time
@@ -229,7 +209,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Remove the workers
       ansible.builtin.import_role: {name: region, tasks_from: switchover_idle}

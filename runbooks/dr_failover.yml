@@ -6,40 +6,34 @@
 # Duration: under a minute. The targets are an RTO of 15 minutes and an RPO of 5 minutes.
 # Rollback: dr_failback.yml
 # Command: holdfast-deploy run dr_failover -i INVENTORY -e to=west -e 'reason="east lost power at 03:10"'
-# Options:
-#   accept_data_loss=<600 or 10m>  proceed although the median replica lags by more than the RPO
-#   accept_unfenced=<region>       proceed although hosts of the old region are unreachable and may still serve clients; not needed while armed
-#   without=<node or host>,...     leave these nodes of the new region out of the promotion
-#   dns_failover_epoch=<number>    only when a name server asks for it, because DNS already holds a higher epoch
-#   confirm=<region>               skip the prompt
-#   drill=true                     measure RTO and RPO, if the inventory allows drills; inject fault=power|partition|link|none
-#   by=agents                      in a drill with a fault: leave the failover to the agents (docs/automatic-failover.md)
-
-# A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
+  vars:
+    runbook_arguments:
+      to: {type: region, required: true, help: the region to promote}
+      accept_data_loss: {type: duration, nonempty: true, help: proceed although the median replica lags by more than the RPO}
+      accept_unfenced: {metavar: <region>, help: proceed although hosts of the old region are unreachable and may still serve; not needed while armed}
+      without: {metavar: "<node or host>,...", help: leave these nodes of the new region out of the promotion}
+      dns_failover_epoch: {metavar: <number>, help: only when a name server asks for it because DNS holds a higher epoch}
+      confirm: {metavar: <region>, help: skip the prompt}
+      drill: {type: boolean, help: measure RTO and RPO if the inventory allows drills}
+      fault: {type: keyword, choices: [power, partition, link, none], nonempty: true, help: the fault that a drill injects}
+      by:
+        type: keyword
+        choices: [agents, itself]
+        nonempty: true
+        requires: [drill=true, fault=power|partition|link]
+        help: leave the failover to the agents, as in docs/automatic-failover.md; itself is an alias
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region to promote: -e to={{ regions_there | join(' or -e to=') }}."
-          - right: "{{ fault | default('none') in ['power', 'partition', 'link', 'none'] }}"
-            say: "fault is '{{ fault | default('') }}'. Drills accept -e fault=power, partition, link or none."
-          - right: "{{ by is undefined or (by in ['agents', 'itself'] and drill | default(false) | bool and fault | default('none') != 'none') }}"
-            say: "by is '{{ by | default('') }}'. To drill automatic failover, give -e by=agents, -e drill=true and -e fault=power, partition or link."
-          - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
-            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Give seconds or a duration, such as -e accept_data_loss=10m."
 
 - name: "1 Open: take the lock"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
@@ -50,30 +44,34 @@
 
     - name: Read the state of automatic failover
       ansible.builtin.include_role: {name: region, tasks_from: auto}
-      when: witness_wanted | bool or failover_by_itself
+      when: witness_wanted | bool
 
-    - name: Check that automatic failover is armed for this region
-      ansible.builtin.assert:
-        that: region_auto_failover.state == 'armed' and region_auto_failover.claimable
-        fail_msg: "{{ to }} would not take over by itself: {{ region_auto_failover.reason or 'it is the active region' }}. Nothing was changed."
-        quiet: true
+    - name: Check that the agents can be drilled
+      ansible.builtin.include_tasks: tasks/automatic_drill_armed.yml
       when: failover_by_itself
 
 - name: "1 Open: start the drill, if any"
   hosts: &lost zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {drill_hosts: "{{ ansible_play_hosts_all }}", drill_fault: "{{ fault | default('none') }}"}
   tasks:
     - name: Set up the drill
       ansible.builtin.include_role: {name: drill, tasks_from: setup}
       when: drill | default(false) | bool and not ansible_check_mode
 
+- name: "2 Preflight: with by=agents, leave the failover to them"
+  hosts: region_{{ to | default('') }}
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Watch the automatic failover, then continue at Verify
+      ansible.builtin.include_tasks: tasks/automatic_drill.yml
+      when: failover_by_itself
+
 - name: "2 Preflight: plan the failover"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Check the client credentials without blocking the failover
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -81,14 +79,13 @@
 
     - name: Check the replicas and choose the new epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
-      when: not failover_by_itself
 
     - name: Check that clients could be served
       ansible.builtin.import_role: {name: region, tasks_from: can_serve}
 
     - name: Share the plan with the other hosts
       ansible.builtin.set_fact:
-        plan: "{{ {'epoch': 0, 'loss': [], 'behind': []} if failover_by_itself else region_promotion_plan }}"
+        plan: "{{ region_promotion_plan }}"
         # Whether to claim the armed witness. Fencing is then optional, because the old region stops serving when its leases expire.
         claims: "{{ region_auto_failover.claimable | default(false) and accept_unfenced | default('') == '' }}"
       delegate_to: localhost
@@ -99,7 +96,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"}
   tasks:
     - name: Skip name servers that are down
@@ -107,7 +103,6 @@
 
     - name: Dry-run the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
-      when: not failover_by_itself
 
     - name: Group the reachable name servers
       ansible.builtin.group_by: {key: name_servers_reached}
@@ -115,7 +110,6 @@
 - name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {plan: "{{ hostvars.localhost.plan }}"}
   tasks:
     - name: Show the plan and ask for confirmation
@@ -125,13 +119,11 @@
         evidence_plan: >-
           {{ ['Fence ' ~ region_other ~ ', then promote ' ~ to ~ ' at region epoch ' ~ plan.epoch] + plan.loss
              + ['If ' ~ region_other ~ ' still serves clients without replicating, the loss grows until it is fenced'] + plan.behind }}
-      when: not failover_by_itself
 
 # No any_errors_fatal: if one host cannot be fenced, the others must still be.
 - name: "4 Prepare: fence the old region"
   hosts: *lost
   become: true
-  tags: always
   vars:
     region_epoch: "{{ hostvars.localhost.plan.epoch }}"
     region_reason: "{{ reason }}"
@@ -140,10 +132,8 @@
   tasks:
     - name: Skip unreachable hosts of the old region
       ansible.builtin.import_role: {name: region, tasks_from: reach}
-      when: not failover_by_itself
 
     - name: Fence the zone
-      when: not failover_by_itself
       block:
         - name: Register the rollback
           ansible.builtin.import_role: {name: region, tasks_from: remember}
@@ -167,18 +157,15 @@
   hosts: name_servers_reached
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *names
   tasks:
     - name: Point the DNS records at the new region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
-      when: not failover_by_itself
 
 - name: "5 Switch: promote replicas"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}", redis_node_without: "{{ region_without }}"}
   tasks:
     - name: Renew the lock
@@ -186,21 +173,14 @@
 
     - name: Promote the replicas to primaries
       ansible.builtin.include_role: {name: redis_node, tasks_from: promote}
-      when: not failover_by_itself
 
     - name: Activate the region
       ansible.builtin.import_role: {name: region, tasks_from: promote}
       vars: {region_claims: "{{ hostvars.localhost.claims }}"}
-      when: not failover_by_itself
-
-    - name: Wait for the automatic failover
-      ansible.builtin.include_role: {name: region, tasks_from: taken_over}
-      when: failover_by_itself and not ansible_check_mode
 
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {next_step: "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover"}
   tasks:
     - name: Test reads and writes through DNS
@@ -210,7 +190,6 @@
 - name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {next_step: "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover"}
   tasks:
     - name: Finish the drill

@@ -7,30 +7,24 @@
 # Duration: half a minute, plus a full resync of the region's nodes.
 # Rollback: dr_failover.yml
 # Command: holdfast-deploy run dr_follow -i INVENTORY -e to=east -e 'reason="east has power again"'
-# Options:
-#   replay=safe|none  what to do with unreplicated writes, which are exported first, as in dr_failback.yml
-#   confirm=<region>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
+  vars:
+    runbook_arguments:
+      to: {type: region, required: true, help: the region that becomes the standby}
+      replay: {type: keyword, choices: [safe, none], help: "write unreplicated writes back where the key has not changed since, or write none back"}
+      confirm: {metavar: <region>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region that should become the standby: -e to={{ regions_there | join(' or -e to=') }}."
-          - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
-            say: "replay is '{{ replay | default('') }}'. Use -e replay=safe or -e replay=none, or omit it."
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -42,7 +36,6 @@
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -65,7 +58,6 @@
 - name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -81,7 +73,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {dns_failover_region: "{{ hostvars.localhost.serving_region }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch }}"}
   tasks:
     - name: Skip name servers that are down
@@ -95,7 +86,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Start the region fenced and export its unreplicated writes
       ansible.builtin.import_role: {name: region, tasks_from: come_back}
@@ -105,7 +95,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -116,7 +105,6 @@
 - name: "6 Verify: check replication"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Check that the replicas have caught up
       ansible.builtin.import_role: {name: region, tasks_from: plan}
@@ -126,7 +114,6 @@
 - name: "7 Release: reset the witness"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
-  tags: always
   tasks:
     - name: End the claim of an automatic failover
       ansible.builtin.include_role: {name: region, tasks_from: auto_reset}
@@ -135,7 +122,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

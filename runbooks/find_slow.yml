@@ -6,10 +6,6 @@
 # Duration: seconds to measure; half a minute, plus Redis's load time, to stop or start a part.
 # Rollback: find_slow.yml (with back=<part>)
 # Command: holdfast-deploy run find_slow -i INVENTORY -e 'reason="the shop reports high latency"'
-# Options:
-#   out=<part>      stop an app instance (a1/app_cp_1), a node (a1/db_g1) or a zone (a1)
-#   back=<part>     start it again; playbooks/zones.yml also starts everything in the inventory
-#   confirm=<part>  skip the prompt
 #
 # A part stays out across reboots. A stopped zone's edge stays up and forwards to other zones; gdnsd drops it within seconds. Measuring writes
 # a few keys as a client and five blocks next to each node's data, to time the disk. While another runbook holds the lock, use `sudo
@@ -18,25 +14,19 @@
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {part: "{{ out | default(back | default('')) }}"}
+  vars:
+    runbook_arguments:
+      out: {type: part, nonempty: true, help: "stop a zone, or with /<container> one app instance or node, as in a1/app_cp_1 or a1/db_g1"}
+      back: {type: part, nonempty: true, instead_of: out, help: start a stopped zone or <host>/<container>; playbooks/zones.yml also starts everything}
+      confirm: {metavar: <part>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ out is not defined or back is not defined }}"
-            say: "Give -e out=<part> or -e back=<part>, not both: a run handles one part."
-          - right: "{{ (out is not defined and back is not defined) or (part | split('/') | first in groups.zones and part is match('^[^/]+(/[^/]+)?$')) }}"
-            say: >-
-              '{{ part }}' is not a part. Give -e {{ 'back' if back is defined else 'out' }}=<host> or <host>/<container>, such as {{ groups.zones | first }} or
-              {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. A node or container name alone is ambiguous, because several hosts
-              have it. Omit out and back to measure only.
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -45,7 +35,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -77,7 +66,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *part
   tasks:
     - name: Show the plan and ask for confirmation
@@ -93,7 +81,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &here
     part_named: "{{ out is defined or back is defined }}"
     part_here: "{{ part_named and inventory_hostname == slow_plan.host }}"
@@ -127,7 +114,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *here
   tasks:
     - name: Check the state of the part
@@ -145,7 +131,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

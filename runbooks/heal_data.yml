@@ -6,10 +6,6 @@
 # Duration: a minute. A scan takes about four minutes per million keys; a run needs one scan if nothing differs and four if it repairs.
 # Rollback: restore_key.yml
 # Command: holdfast-deploy run heal_data -i INVENTORY -e 'reason="cart:17 reads differently in two zones"'
-# Options:
-#   --check               only show the differences
-#   mode=cp|ap key=<key>  limit the run to one key
-#   confirm=<region>      skip the prompt, which appears only if something can be repaired
 #
 # Differences that need another fix are listed with the command for it: future-dated entries, a node that lost much data, a CP key with two
 #   values under one version, and keys that may have been deleted.
@@ -17,21 +13,19 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      key: {type: text, requires: [mode], help: limit the run to one key}
+      mode: {type: keyword, choices: [cp, ap], requires: [key], help: the key's keyspace}
+      confirm: {metavar: <region>, help: "skip the prompt, which appears only if something can be repaired"}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ (face | default('') != '') == (key | default('') != '') and face | default('') in ['', 'cp', 'ap'] }}"
-            say: >-
-              mode is '{{ face | default('') }}' and key is '{{ key | default('') }}'. For one key give both: -e mode=cp -e key=<key> (or -e mode=ap). For all
-              keys omit both.
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -39,7 +33,6 @@
 - name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -54,7 +47,6 @@
   hosts: side_active
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Compare the nodes
       ansible.builtin.import_role: {name: region, tasks_from: differences}
@@ -63,7 +55,6 @@
   hosts: side_active
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -78,7 +69,6 @@
   hosts: side_active
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Renew the lock and record the differences
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -92,7 +82,6 @@
   hosts: side_active
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that no repairable difference remains
       ansible.builtin.include_role: {name: region, tasks_from: healed}
@@ -104,7 +93,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

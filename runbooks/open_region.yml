@@ -8,35 +8,28 @@
 # Duration: under a minute.
 # Rollback: dr_failback.yml
 # Command: holdfast-deploy run open_region -i INVENTORY -e to=east -e 'reason="both regions lost power at 03:10; east was active"'
-# Options:
-#   --check                      show what each region holds and change nothing
-#   accept_data_loss=<seconds>   proceed although the other region was active more recently
-#   accept_unfenced=<region>     proceed although the other region is unreachable and may still serve clients
-#   without=<node or host>,...   leave out permanently lost nodes of this region
-#   dns_failover_epoch=<number>  only when a name server asks for it
-#   confirm=<region>             skip the prompt
 #
 # The other region's data is not overwritten. dr_follow.yml does that later, after exporting its unreplicated writes.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
+  vars:
+    runbook_arguments:
+      to: {type: region, required: true, help: the region to activate}
+      accept_data_loss: {type: duration, nonempty: true, help: proceed although the other region was active more recently}
+      accept_unfenced: {metavar: <region>, help: proceed although the other region is unreachable and may still serve clients}
+      without: {metavar: "<node or host>,...", help: leave out permanently lost nodes of this region}
+      dns_failover_epoch: {metavar: <number>, help: only when a name server asks for it because DNS holds a higher epoch}
+      confirm: {metavar: <region>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region to activate: -e to={{ regions_there | join(' or -e to=') }}."
-          - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
-            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Give seconds or a duration, such as -e accept_data_loss=10m."
 
 - name: "1 Open: take the lock"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
@@ -49,7 +42,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {region_accept_unreached: "{{ accept_unfenced | default('') == region_other }}"}
   tasks:
     - name: Check the client credentials without blocking the recovery
@@ -69,7 +61,6 @@
   hosts: &other zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &unreached {region_accept_unreached: "{{ accept_unfenced | default('') == region }}"}
   tasks:
     - name: Skip unreachable hosts of the other region
@@ -90,7 +81,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.opening.epoch }}"}
   tasks:
     - name: Skip name servers that are down
@@ -105,7 +95,6 @@
 - name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {opening: "{{ hostvars.localhost.opening }}"}
   tasks:
     - name: Show the plan and ask for confirmation
@@ -121,7 +110,6 @@
 - name: "4 Prepare: fence the other region"
   hosts: *other
   become: true
-  tags: always
   vars:
     <<: *unreached
     region_epoch: "{{ hostvars.localhost.opening.epoch }}"
@@ -145,7 +133,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Start services that an abandoned switchover stopped
       ansible.builtin.import_role: {name: region, tasks_from: start_available}
@@ -154,7 +141,6 @@
   hosts: name_servers_reached
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *names
   tasks:
     - name: Point the DNS records at the region
@@ -164,7 +150,6 @@
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {region_epoch: "{{ hostvars.localhost.opening.epoch }}", region_reason: "{{ reason }}"}
   tasks:
     - name: Renew the lock and record the state of both regions
@@ -177,7 +162,6 @@
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {next_step: &well "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat this runbook"}
   tasks:
     - name: Test reads and writes through DNS
@@ -187,7 +171,6 @@
 - name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
   become: true
-  tags: always
   vars: {next_step: *well}
   tasks:
     - name: Show the next step

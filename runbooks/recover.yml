@@ -7,34 +7,29 @@
 # Duration: a first deployment plus a few minutes, and the time to download and load the data.
 # Rollback: restore_region.yml (with restore_from=repository: restores an earlier time, once the service runs)
 # Command: holdfast-deploy run recover -i INVENTORY -e 'reason="the provider closed our account"'
-# Options:
-#   to=<time>                   restore that point in time instead of the newest backups
-#   without=<host or node>,...  ignore missing or damaged backups; the other nodes refill these
-#   dns_failover_epoch=<number> only when a name server asks for it
-#   confirm=<region>            skip the prompt
-#   --accept-host-keys          trust the new hosts' SSH keys without asking
 #
 # The hosts must keep their names; their addresses and SSH keys may change. The control machine needs restic. Repeat the command to resume an
-# interrupted run.
+# interrupted run. --accept-host-keys trusts the new hosts' SSH keys without asking.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      to: {type: timestamp, choices: [newest], help: "the point in time to restore (default: the newest backups)"}
+      without: {metavar: "<node or host>,...", help: ignore missing or damaged backups; the other nodes refill these}
+      dns_failover_epoch: {metavar: <number>, help: only when a name server asks for it because DNS holds a higher epoch}
+      confirm: {metavar: <region>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('newest', true) == 'newest' or not to | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }}"
 
 # Every host must respond: an unreachable one may still have data and be serving it.
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -43,7 +38,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -54,7 +48,6 @@
 - name: "2 Preflight: check the backups"
   hosts: operations[0]
   any_errors_fatal: true
-  tags: always
   vars: &recovery
     recovery_access: "{{ lookup('recovery_kit', 'access') }}"
     recovery_regions: "{{ regions }}"
@@ -76,7 +69,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Show the plan and ask for confirmation
@@ -89,7 +81,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Record the plan on the hosts
@@ -100,7 +91,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Restore the certificate from the backups
@@ -115,7 +105,6 @@
 - name: "4 Prepare: renew the lock after host setup"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - &renew
       name: Renew the lock
@@ -125,7 +114,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Download the repository's index while the images are built
@@ -141,7 +129,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - *renew
@@ -185,7 +172,6 @@
 - name: "4 Prepare: check that the old hosts are gone"
   hosts: operations[0]
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Check that no new backup has arrived
@@ -196,7 +182,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Renew the lock and record the plan
@@ -231,7 +216,6 @@
   hosts: name_servers
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - name: Point the DNS records at the region
@@ -245,7 +229,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *recovery
   tasks:
     - *renew
@@ -265,7 +248,6 @@
 - name: "7 Release: resume backups"
   hosts: *all
   become: true
-  tags: always
   tasks: [*renew]
 
 - name: "7 Release: backups"
@@ -282,7 +264,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that the edges have a publicly trusted certificate
       ansible.builtin.include_role: {name: acme, tasks_from: verify}
@@ -291,7 +272,6 @@
 - name: "8 Close: release the lock"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - name: Mark the recovery as finished
       ansible.builtin.import_role: {name: recovery, tasks_from: end}

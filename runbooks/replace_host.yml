@@ -7,8 +7,6 @@
 # Duration: half a minute to drain the old host; about six minutes for the new one, plus a minute per 500,000 keys.
 # Rollback: playbooks/zones.yml (restarts a drained host that should stay after all)
 # Command: holdfast-deploy run replace_host -i INVENTORY -e host=b1 -e 'reason="mainboard failure"'
-# Options:
-#   confirm=<host>  skip the prompt
 #
 # 1. If the old host is still up at its inventory address, the command drains it without failing a request and stops. Swap the machine.
 # 2. Add the new host's SSH key to known_hosts. If its address differs, update the inventory (also regions, if you list them).
@@ -18,16 +16,14 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      host: {type: host, groups: [zones, operations], required: true, help: the host to replace; a node name would be ambiguous}
+      confirm: {metavar: <host>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ host | default('') in groups.zones + groups.operations }}"
-            say: >-
-              Give -e host=<one of {{ (groups.zones + groups.operations) | unique | join(', ') }}>; host is '{{ host | default('') }}'. A node name such as
-              db_g1 is ambiguous, because each region has one. Nothing was changed.
 
     - name: Check SSH access and the host key
       ansible.builtin.import_role: {name: region, tasks_from: login}
@@ -36,7 +32,6 @@
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -52,7 +47,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -81,7 +75,6 @@
   hosts: &host "{{ host | default('none_given', true) }}"
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -93,7 +86,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Mark the empty host as the replacement
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
@@ -104,7 +96,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {redis_node_only: "{{ upkeep_nodes }}"}
   tasks:
     - name: Renew the lock and record the replacement
@@ -123,7 +114,6 @@
 - name: "5 Switch: stop if the old host is still in place"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - name: Stop until the machine has been swapped
       when: upkeep_replace_plan.lives
@@ -145,7 +135,6 @@
 - name: "5 Switch: renew the lock after host setup"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - &renew
       name: Renew the lock
@@ -157,7 +146,6 @@
 - name: "5 Switch: renew the lock after images"
   hosts: *all
   become: true
-  tags: always
   tasks: [*renew]
 
 - name: "5 Switch: start the zone"
@@ -166,7 +154,6 @@
 - name: "5 Switch: renew the lock after the zone"
   hosts: *all
   become: true
-  tags: always
   tasks: [*renew]
 
 - name: "5 Switch: DNS"
@@ -182,7 +169,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that the replicas of its nodes have reconnected
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
@@ -194,7 +180,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that the host is healthy
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
@@ -209,7 +194,6 @@
 - name: "8 Close: release the lock"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -7,27 +7,24 @@
 # Duration: about ten times Redis's load time for each node, one node at a time.
 # Rollback: restore_drill.yml (nothing to roll back)
 # Command: holdfast-deploy run restore_drill -i INVENTORY -e 'reason="weekly backup test"'
-# Options:
-#   host=<host>, node=<node>  test only these (default: all)
-#   to=2026-05-01T10:14:59Z   a point in time (default: the newest backup; the drill fails if it is too old)
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      host: {help: test only this host's backups}
+      node: {help: test only this node's backups}
+      to: {type: timestamp, choices: [newest], nonempty: true, help: "a point in time (default: the newest backup; the drill fails if it is too old)"}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ to | default('newest') == 'newest' or not to | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }} Omit it to test the newest backups."
 
 - name: "1 Open: take the lock"
   hosts: operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -36,7 +33,6 @@
   hosts: operations
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &drill
     backup_drill_host: "{{ host | default('all') }}"
     backup_drill_node: "{{ node | default('all') }}"
@@ -53,7 +49,6 @@
   hosts: operations
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *drill
   tasks:
     - name: Restore, start three times and compare
@@ -76,7 +71,6 @@
 - name: "8 Close: release the lock"
   hosts: operations
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

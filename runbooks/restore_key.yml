@@ -6,13 +6,6 @@
 # Duration: the time to write and load each node's data once (about a minute per few GB).
 # Rollback: restore_key.yml (to a time just before this run)
 # Command: holdfast-deploy run restore_key -i INVENTORY -e mode=cp -e key=cart:17 -e to=2026-05-01T10:14:59Z -e 'reason="ticket 4711"'
-# Options:
-#   mode=cp|ap               the keyspace (required)
-#   prefix=<prefix>          all keys with this prefix, instead of key=<key>
-#   write=yes                write back the values that differ, using the operator's token
-#   max_keys=<number>        refuse if more keys match (default: 100)
-#   restore_from=repository  use the repository even if the host has a local backup
-#   confirm=<key or prefix>  skip the prompt for write=yes
 #
 # A key that a client changes during the run is reported and left alone, as is a key that was deleted at the target time. The values are
 # saved in the run's evidence directory, readable only by the operator; delete them when you are done. An OpenTofu or Terraform state is
@@ -21,23 +14,24 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      mode: {type: keyword, choices: [cp, ap], required: true, help: the keyspace}
+      key: {type: text, required: true, help: the key to restore}
+      prefix: {type: text, instead_of: key, help: all keys with this prefix}
+      to: {type: timestamp, required: true, help: "the point in time, such as 2026-05-01T10:14:59Z"}
+      write: {type: boolean, help: "write back the values that differ, using the operator's token"}
+      max_keys: {metavar: <number>, help: "refuse if more keys match (default: 100)"}
+      restore_from: {type: keyword, choices: [host, repository], help: "repository ignores the local backups (default: host)"}
+      confirm: {metavar: <key or prefix>, help: skip the prompt for write=yes}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ face | default('') in ['cp', 'ap'] }}"
-            say: "mode is '{{ face | default('') }}'. Use -e mode=cp or -e mode=ap; each mode has its own keyspace."
-          - right: "{{ (key | default('') != '') != (prefix | default('') != '') }}"
-            say: Give either -e key=<key> or -e prefix=<prefix>.
-          - right: "{{ not to | default('') | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }}"
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
@@ -48,7 +42,6 @@
 - name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -64,7 +57,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &restore
     restore_nodes: "{{ restore_region_included_nodes }}"
     restore_to: "{{ to | default('') | utc_timestamp }}"
@@ -117,7 +109,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Show the plan and ask for confirmation
@@ -131,7 +122,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Write back the values that differ
@@ -142,7 +132,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Show the keys again
@@ -154,7 +143,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Remove the staged data
@@ -163,7 +151,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -9,41 +9,27 @@
 # Duration: a minute plus twice Redis's load time. From empty, about a minute per 500,000 keys.
 # Rollback: restore_node.yml (with undo=<run>)
 # Command: holdfast-deploy run restore_node -i INVENTORY -e host=a1 -e node=db_g1 -e to=newest -e 'reason="disk of a1 replaced"'
-# Options:
-#   to=newest|<time>|nothing  the newest backup, a point in time such as 2026-05-01T10:14:59Z, or an empty node
-#   undo=<run>                instead of to: bring back the data saved by that run (the name of its evidence directory)
-#   restore_from=repository   use the repository even if the host has a local backup
-#   confirm=<node>            skip the prompt
-#   drill=true                measure the restore, if the inventory allows drills
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars:
-    host_nodes: "{{ (hostvars[host | default('')] | default({})).restore_host_nodes | default([]) }}"
-    nodes_there: "{{ host_nodes | map(attribute='name') | list }}"
-    nodes_meant: "{{ node | default('') | node_names(host_nodes) }}"
+    runbook_arguments:
+      host: {type: host, required: true, help: the node's host}
+      node: {type: node, required: true, help: the node to restore}
+      to: {type: timestamp, choices: [newest, nothing], required: true, nonempty: true, help: "the newest backup, an empty node, or a point in time"}
+      undo: {metavar: <run>, nonempty: true, instead_of: to, help: bring back the data saved by the run whose evidence directory has this name}
+      restore_from: {type: keyword, choices: [host, repository], help: "repository ignores the local backups (default: host)"}
+      confirm: {metavar: <node>, help: skip the prompt}
+      drill: {type: boolean, help: measure the restore if the inventory allows drills}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ host | default('') in groups.zones and (to is defined) != (undo is defined) }}"
-            say: >-
-              Give -e host=<one of {{ groups.zones | join(', ') }}> and exactly one of -e to=newest, -e to=<time>, -e to=nothing or -e undo=<run>; host is
-              '{{ host | default('') }}', to is '{{ to | default('') }}', undo is '{{ undo | default('') }}'.
-          - right: "{{ to | default('newest') in ['newest', 'nothing'] or not to | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }} You can also use -e to=newest, or -e to=nothing for an empty node."
-          - right: "{{ nodes_meant | length == 1 and (nodes_there | length == 0 or nodes_meant is subset(nodes_there)) }}"
-            say: >-
-              Give -e node=<one of its nodes>; node is {{ node | default('', true) or 'not given' }}; {{ host | default('', true) or 'no host' }} has
-              {{ nodes_there | join(', ') or 'none' }}.
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
@@ -66,7 +52,6 @@
   hosts: &host "{{ host | default('none_given', true) }}"
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &restore
     restore_nodes: "{{ node | default('') | node_names(restore_host_nodes) }}"
     restore_to: "{{ to | default('newest') | utc_timestamp }}"
@@ -89,7 +74,6 @@
 - name: "3 Confirm: review the plan"
   hosts: *host
   become: true
-  tags: always
   vars:
     <<: *restore
     confirm_found: "{{ (restore_sources | default([{'source': 'undo'}])) | first }}"
@@ -112,7 +96,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Register cleanup of the staged data
@@ -128,7 +111,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Renew the lock and record the restore source
@@ -158,7 +140,6 @@
   hosts: *host
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Check the node's vote, its key count and the other containers
@@ -171,7 +152,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Finish the drill
       ansible.builtin.include_role: {name: drill, tasks_from: finish}

@@ -7,12 +7,6 @@
 # Duration: a minute, plus the time to write each node's data and load it twice. The service is down for the second load.
 # Rollback: restore_region.yml (with undo=<run>: the previous data returns, and writes since the restore are lost)
 # Command: holdfast-deploy run restore_region -i INVENTORY -e to=2026-05-01T10:14:59Z -e 'reason="the 10:15 deployment emptied carts"'
-# Options:
-#   abandon=<run>               cancel an interrupted run that has not swapped any data yet
-#   without=<node or host>,...  leave out nodes that are lost; they must be emptied before they return
-#   accept_unseen=<region>      proceed although the standby is unreachable, if you know that nobody will promote it
-#   restore_from=repository     use the repository even if the hosts have local backups
-#   confirm=<region>            skip the prompt
 #
 # The previous data stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. Repeat the command to resume an interrupted
 # run.
@@ -20,23 +14,23 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      to: {type: timestamp, required: true, help: "the point in time, such as 2026-05-01T10:14:59Z"}
+      undo: {metavar: <run>, instead_of: to, help: roll back a restore}
+      abandon: {metavar: <run>, instead_of: to, help: cancel an interrupted run that has not swapped any data yet}
+      without: {metavar: "<node or host>,...", help: leave out nodes that are lost; they must be emptied before they return}
+      accept_unseen: {metavar: <region>, help: "proceed although the standby is unreachable, if you know that nobody will promote it"}
+      restore_from: {type: keyword, choices: [host, repository], help: "repository ignores the local backups (default: host)"}
+      confirm: {metavar: <region>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ [to | default(''), undo | default(''), abandon | default('')] | select | length == 1 }}"
-            say: >-
-              Give exactly one of -e to=<time, such as 2026-05-01T10:14:59Z>, -e undo=<run> to roll back a restore, or -e abandon=<run> to cancel one that has
-              not swapped any data yet.
-          - right: "{{ to | default('', true) == '' or not to | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }}"
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
@@ -47,7 +41,6 @@
 - name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -62,7 +55,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &restore
     restore_nodes: "{{ restore_region_pending_nodes }}"
     restore_to: "{{ restore_region_planned.to or 'newest' }}"
@@ -104,7 +96,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Show the plan and ask for confirmation
@@ -117,7 +108,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Renew the lock and record the plan
@@ -161,7 +151,6 @@
   hosts: side_restored
   become: true
   any_errors_fatal: true
-  tags: always
   vars: *restore
   tasks:
     - name: Test reads and writes through DNS
@@ -173,7 +162,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

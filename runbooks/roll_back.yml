@@ -6,10 +6,6 @@
 # Duration: 2 minutes for three zones.
 # Rollback: deploy.yml (with to=<the version you left>)
 # Command: holdfast-deploy run roll_back -i INVENTORY -e to=previous -e 'reason="writes fail since the new release"'
-# Options:
-#   --check                  show what would change
-#   to=previous|<version>    the previous version, or one listed in the inventory's versions.lock.yml
-#   rollout_hosts_at_once=1  roll back one zone at a time
 #
 # Redis nodes and secrets are unchanged. If settings were rolled back, update the inventory to match: until then, playbooks refuse to run
 # with the rolled-back settings. On data format 2, versions that predate it are refused. With app_tfstate, so are those without the state backend.
@@ -17,14 +13,16 @@
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      to: {type: version, choices: [previous], required: true, help: "the previous version, or one in versions.lock.yml such as 3f2a91c2-5b1e0c"}
+      rollout_hosts_at_once: {metavar: <number>, help: 1 rolls back one zone at a time}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ to | default('') | trim | lower is match('^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
-            say: "to is '{{ to | default('') }}'. Give -e to=previous or -e to=<version in the inventory's versions.lock.yml>, such as 3f2a91c2-5b1e0c."
           - right: "{{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
               {{ evidence_current_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e, because the version has its
@@ -33,7 +31,6 @@
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -42,7 +39,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -64,7 +60,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     # Do not prompt: passing -e to=... counts as confirmation.
     - name: Show the plan
@@ -78,7 +73,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Pull the images
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
@@ -92,7 +86,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -114,20 +107,14 @@
 
 # One zone as a canary, then two at a time. The regions proceed in parallel, so the active one never waits for the standby.
 - name: "5 Switch: roll back the zones"
-  hosts: "{{ turns | flatten or 'zones' }}"
+  hosts: "{{ batches | flatten or 'zones' }}"
   become: true
-  serial: "{{ rollout_hosts_at_once | default(turns | map('length') | list or 1) }}"
+  serial: "{{ rollout_hosts_at_once | default(batches | map('length') | list or 1) }}"
   any_errors_fatal: true
-  tags: always
   vars:
     preflight_passed: true
-    turns: >-
-      {%- set turns, met = {}, [] -%}
-      {%- for name in (groups.zones if hostvars is defined and ansible_limit is not defined else []) -%}
-      {%- set _ = met.append(hostvars[name].region) -%}
-      {%- set _ = turns.setdefault(met.count(met[-1]) // 2, []).append(name) -%}
-      {%- endfor -%}
-      {{ turns.values() | list }}
+    batches: >-
+      {{ groups.zones | rollback_batches(groups.zones | map('extract', hostvars, 'region')) if hostvars is defined and ansible_limit is undefined else [] }}
   tasks:
     - name: Replace the app instances
       ansible.builtin.include_role: {name: app}
@@ -145,7 +132,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: {next_step: "run `sudo holdfast health`; every zone is already rolled back, so repeating to=previous would go back one more version"}
   tasks:
     - name: Test reads and writes through DNS
@@ -160,7 +146,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

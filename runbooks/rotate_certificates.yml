@@ -7,31 +7,29 @@
 # Duration: about half a minute per host and stage.
 # Rollback: rotate_certificates.yml (rotate again)
 # Command: holdfast-deploy run rotate_certificates -i INVENTORY -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
-# Options:
-#   stage=accept            CA run 1 of 3: trust both CAs. Then distribute pki_ca_file to clients
-#   stage=use               CA run 2 of 3: sign with the new CA
-#   stage=drop              CA run 3 of 3: trust only the new CA
-#   confirm=leaves|<stage>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      renew: {type: keyword, choices: [leaves, ca], required: true, help: "the leaf certificates only, or the CA too"}
+      stage:
+        type: keyword
+        choices: [accept, use, drop]
+        required: true
+        when: renew=ca
+        help: three runs in this order; accept trusts both CAs (then give clients pki_ca_file), use signs with the new CA, drop trusts only the new CA
+      confirm: {metavar: leaves|<stage>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ renew | default('') in ['leaves', 'ca'] }}"
-            say: "renew is '{{ renew | default('') }}'. Use -e renew=leaves, or -e renew=ca with -e stage=accept, then use, then drop."
-          - right: "{{ renew | default('') != 'ca' or stage | default('') in ['accept', 'use', 'drop'] }}"
-            say: "stage is '{{ stage | default('') }}'. A new CA takes three runs: -e stage=accept, then use, then drop."
 
 - name: "1 Open: take the lock"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -40,7 +38,6 @@
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -61,7 +58,6 @@
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -78,7 +74,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Create the new CA
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
@@ -101,7 +96,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Make the new CA the signer
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
@@ -123,7 +117,6 @@
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Sign future certificates for the new keys
       ansible.builtin.include_role: {name: pki, tasks_from: supply}
@@ -132,7 +125,6 @@
 - name: "6 Verify: check the served certificates"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Check the served certificates from another host
       ansible.builtin.include_role: {name: pki, tasks_from: served}
@@ -146,7 +138,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Remove the old CA from the trust bundle
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
@@ -167,7 +158,6 @@
 - name: "8 Close: release the lock"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Remove the old CA and its key
       ansible.builtin.include_role: {name: pki, tasks_from: ca_over}

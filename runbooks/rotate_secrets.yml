@@ -6,35 +6,30 @@
 # Duration: up to a minute per host and stage; stage=use runs two stages.
 # Rollback: rotate_secrets.yml (rotate again)
 # Command: holdfast-deploy run rotate_secrets -i INVENTORY -e stage=use -e 'reason="Anna leaves the team"'
-# Options:
-#   stage=use        run 1 of 2: accept old and new values, and use the new ones (stage=accept stops before using them)
-#   stage=drop       run 2 of 2: reject the old values. First wait until every client has its new token, and an hour for
-#                    sessions signed with the old key to expire
-#   only=<kind>,...  rotate only some of redis, secret_key, tokens and registry
-#   confirm=<stage>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
-  vars: {kinds: [redis, secret_key, tokens, registry]}
+  vars:
+    runbook_arguments:
+      stage:
+        type: keyword
+        choices: [accept, use, drop]
+        required: true
+        help: >-
+          start with use, which accepts old and new values and uses the new ones (accept stops before using them); drop rejects the old values, so
+          first wait until every client has its new token, and an hour for sessions signed with the old key to expire
+      only: {type: list, choices: [redis, secret_key, tokens, registry], help: rotate only these}
+      confirm: {metavar: <stage>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ stage | default('') in ['accept', 'use', 'drop'] }}"
-            say: >-
-              stage is '{{ stage | default('') }}'. Start with -e stage=use (accept old and new values, use the new). Once every client has its new token, run
-              -e stage=drop (reject the old values).
-          - right: "{{ (only | default('', true)).split(',') | map('trim') | select | difference(kinds) | length == 0 }}"
-            say: "only is '{{ only | default('') }}'. Give a comma-separated list of redis, secret_key, tokens and registry, or omit it to rotate all."
 
 - name: "1 Open: take the lock"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -43,7 +38,6 @@
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that this is the next stage
       ansible.builtin.import_role: {name: rotation, tasks_from: preflight}
@@ -56,7 +50,6 @@
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -69,7 +62,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars: {rotation_step: accept}
   tasks: &rotate
     - name: Advance the rotation to this stage
@@ -94,14 +86,12 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars: {rotation_step: use}
   tasks: *rotate
 
 - name: "6 Verify: test as a client"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
@@ -115,7 +105,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars: {rotation_step: drop}
   tasks: *rotate
 
@@ -123,7 +112,6 @@
   hosts: zones:operations
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that old values are rejected and new ones accepted
       ansible.builtin.include_role: {name: rotation, tasks_from: refused}
@@ -136,7 +124,6 @@
 - name: "8 Close: release the lock"
   hosts: zones:operations
   become: true
-  tags: always
   tasks:
     - name: Show the next step
       ansible.builtin.debug:

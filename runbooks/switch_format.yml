@@ -6,15 +6,15 @@
 # Duration: about a minute per zone, plus the time to index the keys.
 # Rollback: recover.yml (on empty hosts, with the inventory and a backup from before the switch; later writes are lost)
 # Command: holdfast-deploy run switch_format -i INVENTORY -e 'reason="we need locks"'
-# Options:
-#   --check         only check that every zone is ready
-#   confirm=switch  skip the prompt
 #
 # Repeat the command to resume an interrupted run. Then commit versions.lock.yml. Never run an older release's playbooks afterwards.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      confirm: {metavar: switch, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
@@ -23,7 +23,6 @@
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -32,7 +31,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that every instance, replicator and node supports format 2
       ansible.builtin.import_role: {name: data_format, tasks_from: preflight}
@@ -58,7 +56,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -73,7 +70,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Record it on the hosts
       ansible.builtin.import_role: {name: data_format, tasks_from: switch}
@@ -90,7 +86,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars: {preflight_passed: true}
   tasks:
     - name: Renew the lock
@@ -108,7 +103,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check that format 2 is in effect
       ansible.builtin.include_role: {name: data_format, tasks_from: verify}
@@ -120,7 +114,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

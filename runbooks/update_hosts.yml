@@ -7,28 +7,24 @@
 # Duration: about two minutes per host, plus its boot time.
 # Rollback: update_hosts.yml (the next run returns a host that a failed run left out of service)
 # Command: holdfast-deploy run update_hosts -i INVENTORY -e 'reason="May kernel update"'
-# Options:
-#   reboot=true|false  reboot every host, or none (default: those that need it)
-#   confirm=update     skip the prompt
 #
 # If a host does not come back, the run stops before touching the next. Repeat the command to resume.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      reboot: {type: boolean, help: "reboot every host, or none (default: those that need it)"}
+      confirm: {metavar: update, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
-      vars:
-        evidence_arguments:
-          - right: "{{ reboot | default('') | string | lower in ['', 'true', 'false'] }}"
-            say: "reboot is '{{ reboot | default('') }}'. Use -e reboot=true or -e reboot=false, or omit it to reboot only where needed. Nothing was changed."
 
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -37,7 +33,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
@@ -56,7 +51,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -69,7 +63,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Mark the hosts, so that an interrupted run can resume
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
@@ -80,7 +73,6 @@
   become: true
   serial: 1
   any_errors_fatal: true
-  tags: always
   vars: {redis_node_only: "{{ upkeep_nodes | default([]) }}"}
   tasks:
     - name: Update the host and return it to service
@@ -120,7 +112,6 @@
   hosts: *all
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
@@ -128,7 +119,6 @@
 - name: "8 Close: release the lock"
   hosts: *all
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -7,35 +7,35 @@
 # Duration: the outage, plus the read-back and the zone's return.
 # Rollback: playbooks/health.yml (shows what is still down; a failed run brings the zone back by itself)
 # Command: holdfast-deploy run zone_drill -i INVENTORY -e drill_zone=b -e 'reason="quarterly drill"'
-# Options:
-#   fault=partition|power     isolate the zone's host (default), or use drill_power_off_command and drill_power_on_command
-#   drill_outage_seconds=<n>  how long clients run without the zone (default: 30)
-#   confirm=<zone>            skip the prompt
 #
 # If the run is interrupted, the isolation ends by itself, by default after four minutes. A host that was powered off stays off.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars:
+    runbook_arguments:
+      drill_zone: {metavar: <zone>, required: true, help: the zone to take down}
+      fault:
+        type: keyword
+        choices: [partition, power]
+        nonempty: true
+        help: isolate the zone's host (default), or use drill_power_off_command and drill_power_on_command
+      drill_outage_seconds: {metavar: <seconds>, help: "how long clients run without the zone (default: 30)"}
+      drill: {type: boolean, choices: ["true"], help: implied; for a dry run use --check}
+      confirm: {metavar: <zone>, help: skip the prompt}
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ drill_zone | default('') | string != '' }}"
-            say: "Name the zone to take down: -e drill_zone=<zone>."
-          - right: "{{ fault | default('partition') in ['partition', 'power'] }}"
-            say: "fault is '{{ fault | default('') }}'. A zone drill accepts -e fault=partition or power."
-          - right: "{{ drill | default(true) | bool }}"
-            say: This runbook always injects a real fault. For a dry run use --check.
           - right: "{{ ansible_check_mode or hostvars[groups.zones | first].evidence_drills_allowed | default(false) | bool }}"
             say: "A drill injects a real fault. To allow it, set drills_allowed: true in the inventory."
 
 - name: "1 Open: take the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -45,7 +45,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   vars: &drill
     drill_fault: "{{ fault | default('partition') }}"
     drill_route_required: edges
@@ -69,7 +68,6 @@
   hosts: zones
   become: true
   any_errors_fatal: true
-  tags: always
   tasks:
     - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
@@ -81,7 +79,6 @@
 - name: "4 Prepare: take the zone down"
   hosts: drilled_zone
   become: true
-  tags: always
   vars: *drill
   tasks:
     - name: Start the clients and inject the fault
@@ -98,7 +95,6 @@
 - name: "6 Verify: measure without the zone"
   hosts: drilled_zone
   become: true
-  tags: always
   vars: *drill
   tasks:
     - name: Measure, and read back before the zone returns
@@ -108,7 +104,6 @@
 - name: "7 Release: bring the zone back"
   hosts: drilled_zone
   become: true
-  tags: always
   vars: *drill
   tasks:
     - name: End the fault
@@ -127,7 +122,6 @@
 - name: "8 Close: release the lock"
   hosts: zones
   become: true
-  tags: always
   tasks:
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

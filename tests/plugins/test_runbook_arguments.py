@@ -11,7 +11,7 @@ import sys
 import pytest
 from ansible.parsing.splitter import parse_kv
 from holdfast.escaping import printable
-from holdfast_ops.runbook import arguments, evidence_text, extra_vars
+from holdfast_ops.runbook import arguments, declaration, evidence_text, extra_vars
 from loaded_ansible import playbook
 from runbook_stage import RUNBOOK_ARGUMENTS, Stage
 from runs import ROOT, Runs
@@ -21,6 +21,7 @@ RUNBOOK = """
 - name: 1 Open
   hosts: one
   gather_facts: false
+  vars: {runbook_arguments: {key: &text {type: text, help: any}, prefix: *text, own: *text}}
   tasks:
     - ansible.builtin.import_role: {name: evidence, tasks_from: open}
     - ansible.builtin.copy:
@@ -30,7 +31,7 @@ RUNBOOK = """
       vars: {evidence_undo: [{role: "{{ inventory_dir }}/note", tasks_from: main, vars: {saved: "{{ reason }}"}}]}
     - ansible.builtin.fail:
 """
-NOTE = """- ansible.builtin.copy: {content: "{{ [saved, reason] | to_json }}", dest: "{{ inventory_dir }}/undone"}"""
+NOTE = """- ansible.builtin.copy: {content: "{{ [saved, reason, own] | to_json }}", dest: "{{ inventory_dir }}/undone"}"""
 
 
 def as_ansible_reads(words):
@@ -42,7 +43,8 @@ def as_ansible_reads(words):
 
 
 def refusal(runbook, **given):
-    return arguments.refusal([], given, ROOT / f"runbooks/{runbook}.yml")
+    file = ROOT / f"runbooks/{runbook}.yml"
+    return arguments.refusal([], given, file, declaration.load(file))
 
 
 def test_free_text_extra_vars_are_not_templated_in_tasks_or_in_the_rollback(tmp_path):
@@ -52,11 +54,11 @@ def test_free_text_extra_vars_are_not_templated_in_tasks_or_in_the_rollback(tmp_
     (tmp_path / "note/tasks/main.yml").write_text(NOTE)
     (tmp_path / "given.yml").write_text('confirm: "{% if 1 %}x{% endif %}"')
     forms = ["-e", '{"key": "{{ 7*7 }}"}', "-e", "{prefix: '{# x #}'}", f"-e@{tmp_path}/given.yml", "--extra-vars=other={{ 7*7 }}"]
-    code, output = runs.run(*forms, reason='reason="page shows {{ 7*7 }}"')
+    code, output = runs.run(*forms, "-e", 'own="page shows {{ 7*7 }}"', reason='reason="page shows {{ 7*7 }}"')
     assert code == 2 and runs.records()[0]["reason"] == "page shows {{ 7*7 }}", output
     got = json.loads((tmp_path / "got").read_text())
     assert got == {"key": "{{ 7*7 }}", "prefix": "{# x #}", "confirm": "{% if 1 %}x{% endif %}", "other": 49}
-    assert json.loads((tmp_path / "undone").read_text()) == ["page shows {{ 7*7 }}"] * 2
+    assert json.loads((tmp_path / "undone").read_text()) == ["page shows {{ 7*7 }}"] * 3
 
 
 def test_stray_words_are_refused_with_a_command_that_works(tmp_path):
@@ -142,7 +144,7 @@ def test_the_plan_shows_no_invisible_character():
 )
 def test_common_spellings_are_normalized(given, changed):
     hosts = {"a1.east.example": ["192.0.2.1", "a"], "b1.east.example": ["192.0.2.2", "b"], "a1.west.example": ["192.0.2.3", "d"]}
-    assert arguments.normalized(given, lambda: hosts) == changed
+    assert arguments.normalized(given, lambda: hosts, {}) == changed
 
 
 @pytest.mark.parametrize(

@@ -113,8 +113,8 @@ def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
     assert done.code == 0 and called > {"region/differences", "drill/client"} and not called & {"region/heal", "region/healed"}, done.output
     assert refused.code == 2 and "is not 'east'" in refused.output, refused.output
     assert "region/heal" not in [entry for _, entry, _ in refused.called], refused.output
-    for run in wrong:
-        assert run.code == 2 and not run.called and "-e mode=cp -e key=<key>" in run.output, run.output
+    for run, advice in zip(wrong, ["-e mode=cp", "-e key=<key>", "-e mode=cp"], strict=True):
+        assert run.code == 2 and not run.called and advice in run.output, run.output
 
 
 def test_replacing_a_running_host_drains_it_and_stops_before_rebuilding(stage):
@@ -181,9 +181,8 @@ def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     for name in ("lib", "plugins", "roles/_common"):
         shutil.copytree(ROOT / name, tmp_path / "open" / name)
     (tmp_path / "open/app").symlink_to(ROOT / "app")
-    gate = tmp_path / "open/plugins/ansible_patches/runbook_gate.py"
-    gate.write_text(gate.read_text().replace("if self._shut:", "if False:"))
-    assert "if False:" in gate.read_text()
+    gate = tmp_path / "open/lib/holdfast_ops/runbook/gate.py"
+    gate.write_text(gate.read_text() + "Gate.admit, Gate.passed = lambda *_: 'run', lambda *_: True\n")
     ungated = Stage(tmp_path / "stage", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path / "open/plugins/callback"))
     # Copied because Ansible prefers the callback plugins next to a playbook.
     shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)

@@ -83,6 +83,8 @@ def runbooks_begin_with_their_arguments(root: Path) -> list[str]:
         task = (first.get("tasks") or [{}])[0]
         if task.get("ansible.builtin.import_role") != {"name": "evidence", "tasks_from": "arguments"} or task.get("run_once") is not True:
             violations.append(f"{path.name}: does not begin with role evidence, tasks_from: arguments, and run_once: true")
+        if "runbook_arguments" not in first.get("vars", {}):
+            violations.append(f"{path.name}: the first play does not declare runbook_arguments")
         if (first.get("hosts"), first.get("any_errors_fatal"), first.get("tags")) != ("all", True, "always"):
             violations.append(f"{path.name}: the first play is not for hosts: all, with any_errors_fatal: true and tags: always")
     return violations
@@ -100,7 +102,7 @@ def phases_of_one_play_end_together(root: Path) -> list[str]:
 
 
 def runbooks_leave_evidence(root: Path) -> list[str]:
-    """The Open and Close phases must use role evidence, as must Confirm if a Switch follows. Tags must not be able to skip Open."""
+    """The Open and Close phases must use role evidence, as must Confirm if a Switch follows."""
     violations = []
     for path in runbooks(root):
         plays, entered = load(path), []
@@ -109,8 +111,6 @@ def runbooks_leave_evidence(root: Path) -> list[str]:
                 used = task.get("ansible.builtin.import_role") or {}
                 if used.get("name") == "evidence":
                     entered.append(used.get("tasks_from", "main"))
-                    if entered[-1] == "open" and play.get("tags") not in ("always", ["always"]):
-                        violations.append(f"{path.name}: the play that opens the run has no tags: always")
         needed = ["open", "close"] + (["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else [])
         violations += [f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered]
     return violations
@@ -173,12 +173,12 @@ GOOD = {
   hosts: all
   any_errors_fatal: true
   tags: always
+  vars: {runbook_arguments: {}}
   tasks:
     - ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
 - name: 1 Open the run
   hosts: zones
-  tags: always
   tasks:
     - ansible.builtin.import_role: {name: evidence, tasks_from: open}
 - name: 2 Preflight
@@ -218,11 +218,12 @@ BREAKS: list[Break] = [
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "tasks_from: arguments", "tasks_from: preflight"),
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "      run_once: true\n", ""),
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "hosts: all", "hosts: zones"),
+    (runbooks_begin_with_their_arguments, "runbooks/close.yml", "  tags: always\n", ""),
+    (runbooks_begin_with_their_arguments, "runbooks/close.yml", "runbook_arguments", "arguments"),
     (phases_of_one_play_end_together, "runbooks/close.yml", "hosts: zones\n  any_errors_fatal: true\n", "hosts: zones\n"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: open", "tasks_from: preflight"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: close", "tasks_from: record"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: confirm", "tasks_from: record"),
-    (runbooks_leave_evidence, "runbooks/close.yml", "  tags: always\n", ""),
     (runbooks_have_their_header, "runbooks/close.yml", "# Impact: nothing.\n", ""),
     (runbooks_have_their_header, "runbooks/close.yml", "Rollback: open.yml", "Rollback: none"),
     (runbooks_have_their_header, "runbooks/open.yml", "", ""),

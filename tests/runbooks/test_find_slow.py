@@ -126,10 +126,10 @@ def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"out": "a9"}, "'a9' is not a part. Give -e out=<host> or <host>/<container>, such as a1"),
-        ({"out": ""}, "'' is not a part"),
-        ({"back": "a1/db_g1/x"}, "Give -e back="),
-        ({"out": "a1", "back": "b1"}, "not both"),
+        ({"out": "a9"}, "-e out=a1|b1"),
+        ({"out": ""}, "-e out="),
+        ({"back": "a1/db_g1/x"}, "-e back="),
+        ({"out": "a1", "back": "b1"}, "-e back="),
     ],
 )
 def test_an_invalid_target_is_refused_before_any_change(zones, given, expected):

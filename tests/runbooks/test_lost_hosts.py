@@ -88,7 +88,7 @@ class NameServers:
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
         [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
-        self.play["vars"] = {"failover_by_itself": False}
+        del self.play["vars"]
 
     def run(self, **servers):
         """Run the play, and return (exit code, hosts that switched DNS, output).

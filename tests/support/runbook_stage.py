@@ -239,6 +239,7 @@ class Stage:
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         copy_common(roles)
         used = {entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)}
+        used |= {entry for path in ROOT.glob("runbooks/tasks/*.yml") for entry in entries({"tasks": yaml.safe_load(path.read_text())})}
         used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe", "dns_failover/observe_there"}
         for role, entry in (one.split("/") for one in sorted(used)):
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):

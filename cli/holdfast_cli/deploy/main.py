@@ -25,7 +25,7 @@ NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
     "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
-    "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "run": "run a runbook: run RUNBOOK -i INVENTORY ...; run RUNBOOK --help describes it",
     "token": "add, list or revoke client tokens: token add NAME -i INVENTORY --role write --prefix billing/",
     "upkeep": "for a scheduler: if healthy, update the images, deploy and verify: upkeep -i INVENTORY",
     "report": "write a period's recovery evidence for an auditor: report -i INVENTORY --from DAY --to DAY",
@@ -60,6 +60,9 @@ PASSWORD = Path.home() / ".holdfast-vault-password"
 #: Runs `token` in the virtual environment: it needs libraries that this process may lack. The first argument is the import bootstrap.
 WITH_LIBRARIES = """import runpy, sys; runpy.run_path(sys.argv[1])
 from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[2], sys.argv[3:]))"""
+#: Likewise for a runbook's arguments, because reading them needs PyYAML.
+ARGUMENT_HELP = """import runpy, sys; runpy.run_path(sys.argv[1])
+from holdfast_ops.runbook import declaration; declaration.print_help(sys.argv[2])"""
 #: With these options ansible-playbook contacts no host, so no inventory is required.
 OFFLINE_OPTIONS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
 
@@ -82,7 +85,7 @@ def _parser() -> argparse.ArgumentParser:
         commands.add_parser(name, help=text, formatter_class=argparse.RawDescriptionHelpFormatter)
     run = commands.choices["run"]
     run.usage, run.epilog = "%(prog)s RUNBOOK [-i INVENTORY -e NAME=VALUE ...]", RUN_NOTES.format(**listed)
-    run.add_argument("runbook", nargs="?", default="", metavar="RUNBOOK", help="without options, print when and how to use it")
+    run.add_argument("runbook", nargs="?", default="", metavar="RUNBOOK", help="with --help or no options, print when and how to use it")
     return parser
 
 
@@ -135,7 +138,7 @@ def _playbook(name: str, rest: list[str]) -> int:
 
 def _runbook(name: str, rest: list[str]) -> None:
     runbook = _file("runbooks", name)
-    if rest:
+    if rest and not {"-h", "--help"} & set(rest):
         _check_quoting(runbook, rest)
         if runbook.stem == "recover":
             rest = kit.trust_new_hosts(rest, os.environ | _environment(rest))
@@ -145,7 +148,10 @@ def _runbook(name: str, rest: list[str]) -> None:
             log = paths.RUN_LOGS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{runbook.stem}.log"
             os.environ.update(with_progress(log))
         _play(runbook, rest)
-    print(_header(runbook))
+    print(_header(runbook), end="\n\n", flush=True)
+    if (python := paths.VENV / "bin/python").exists():
+        _exec(python, ["-P", "-c", ARGUMENT_HELP, f"{paths.ROOT}/lib/bootstrap.py", str(runbook)])
+    print(f"Its arguments are declared at the top of {runbook}.")
 
 
 def _names(folder: str) -> list[str]:

@@ -1,1 +1,1 @@
-"""What the callback holdfast_evidence does for runbooks: argument checks, the record, progress, rollback, drill reports."""
+"""The runbook engine. docs/runbook-engine.md has a map."""

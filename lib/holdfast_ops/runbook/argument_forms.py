@@ -10,6 +10,7 @@ from typing import Any
 
 from holdfast import moments
 
+BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), "true") | dict.fromkeys(("false", "no", "n", "off", "0"), "false")
 UNITS = {"d": 86_400, "h": 3_600, "m": 60, "min": 60, "s": 1, "sec": 1, "": 1}
 AMOUNT = re.compile(r"(\d+(?:\.\d+)?) ?(d|h|min|m|sec|s|$) ?")
 

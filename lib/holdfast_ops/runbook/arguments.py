@@ -14,14 +14,17 @@ from pathlib import Path
 from typing import Any
 
 from . import extra_vars
+from .argument_forms import BOOLEANS
+from .declaration import COMMON, Argument
 
-SWITCHES = ("drill", "write", "reboot")
-BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
-KEYWORDS = ("by", "face", "fault", "mode", "renew", "replay", "restore_from", "stage")
-LISTS = ("only", "gone")
-#: Arguments whose value is a host, or `<host>/<container>`.
-HOSTS = ("host", "out", "back")
-COMMON = {"reason", "confirm", "take_over_lock"}
+#: The types of the standard names. Roles read these directly, so they are normalized in every runbook, declared or not.
+STANDARD = {
+    **dict.fromkeys(extra_vars.TEXT, "text"),
+    **dict.fromkeys(("drill", "write", "reboot"), "boolean"),
+    **dict.fromkeys(("by", "face", "fault", "mode", "renew", "replay", "restore_from", "stage"), "keyword"),
+    **dict.fromkeys(("only", "gone"), "list"),
+    **dict.fromkeys(("host", "out", "back"), "part"),
+}
 #: Arguments that restrict a run. A runbook that ignored one would do more than the operator asked for.
 RESTRICTING = {"abandon", "by", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
 DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
@@ -33,31 +36,33 @@ NOT_TYPOS = {"drill_zones"}
 Aliases = Callable[[], Mapping[str, Sequence[str]]]
 
 
-def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> str:
+def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path, declared: Mapping[str, Argument] | None) -> str:
     """Why the run must not start, with the fix; empty if it may. `given` holds the -e options as Ansible parsed them."""
     if (fixed := extra_vars.corrected(command)) != list(command):
         return f"An -e value has spaces or quotes that Ansible would not read as part of it. Quote it:\n  {shlex.join(fixed)}"
     if "_raw_params" in given:
         return f"-e {shlex.quote(str(given['_raw_params']))} is not NAME=VALUE, so Ansible would ignore it. Write, for example, -e to=west."
-    for name in extra_vars.TEXT:
-        if isinstance(given.get(name), bool | float | list | dict | datetime.date):
+    for name, kind in _types(declared or {}).items():
+        if kind == "text" and isinstance(given.get(name), bool | float | list | dict | datetime.date):
             return f"""{name} was read as {given[name]!r}, not as text. Put it in quotes: -e '{{"{name}": "..."}}'"""
     if len({str(given[name]).strip().lower() for name in ("mode", "face") if given.get(name)}) > 1:
         return f"-e mode={given['mode']} conflicts with -e face={given['face']}. face is an alias of mode: give only one of them."
-    taken = _documented(runbook)
-    return " ".join(filter(None, (_ignored(name, value, taken, runbook) for name, value in given.items()))) if taken else ""
+    names = _undeclared_names(runbook) if declared is None else {*declared, *COMMON}
+    taken = names.union(COMMON, {"mode", "face"} if names & {"mode", "face"} else ())
+    return " ".join(filter(None, (_ignored(name, value, taken, runbook) for name, value in given.items()))) if names else ""
 
 
-def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
+def normalized(given: Mapping[str, Any], aliases: Aliases, declared: Mapping[str, Argument]) -> dict[str, Any]:
     """Return replacements for the arguments in `given`: free text as literal strings, and other values in their standard spelling."""
     changed: dict[str, Any] = {}
+    types = _types(declared)
     for name, value in given.items():
-        if name in extra_vars.TEXT:
+        if types.get(name) == "text":
             if isinstance(value, str | int | None):
                 changed[name] = _literal("" if value is None else str(value))
-        elif not re.search(r"\{[{%#]", str(value)) and (usual := _usual(name, value, aliases)) != value:
+        elif not re.search(r"\{[{%#]", str(value)) and (usual := _usual(name, types.get(name), value, aliases)) != value:
             changed[name] = usual
-    for name in (*KEYWORDS, *HOSTS):  # if `confirm` repeats one of these arguments, normalize it the same way
+    for name in (name for name, kind in types.items() if kind in ("keyword", "host", "part")):  # `confirm` may repeat one of these
         if name in changed and given[name] == given.get("confirm") not in (given.get("key"), given.get("prefix")):
             changed["confirm"] = changed[name]
     if given.get("mode"):  # runbooks and roles read it as `face`
@@ -65,21 +70,25 @@ def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
     return changed
 
 
+def _types(declared: Mapping[str, Argument]) -> dict[str, str]:
+    return STANDARD | {name: argument.type for name, argument in declared.items() if argument.type != "string"}
+
+
 def _literal(text: str) -> str:
     """Copy the string without Ansible's "trusted as template" tag, so that it is never rendered."""
     return "".join(list(text))
 
 
-def _usual(name: str, value: Any, aliases: Aliases) -> Any:
+def _usual(name: str, kind: str | None, value: Any, aliases: Aliases) -> Any:
     word = str(value).strip().lower()
-    if name in SWITCHES and word in BOOLEANS and not isinstance(value, bool):
-        return str(BOOLEANS[word]).lower()
-    if name in KEYWORDS and isinstance(value, str):
+    if kind == "boolean" and word in BOOLEANS and not isinstance(value, bool):
+        return BOOLEANS[word]
+    if kind == "keyword" and isinstance(value, str):
         return word
-    if name in LISTS and isinstance(value, str | list):
+    if kind == "list" and isinstance(value, str | list):
         items = re.findall(r"[^\s,\[\]'\"]+", word)
         return ",".join(item.replace("-", "_") if name == "only" else item for item in items)
-    if name in HOSTS and isinstance(value, str):
+    if kind in ("host", "part") and isinstance(value, str):
         host, slash, container = value.strip().partition("/")
         return _host(host, aliases()) + slash + container.lower()
     return value
@@ -95,18 +104,15 @@ def _host(typed: str, aliases: Mapping[str, Sequence[str]]) -> str:
     return found[0] if len(found) == 1 and typed not in aliases else typed
 
 
-def _documented(runbook: Path) -> set[str]:
-    """The arguments that the runbook's header names; none if it has no header."""
+def _undeclared_names(runbook: Path) -> set[str]:
+    """An operator's runbook for Holdfast 0.2 names its arguments only in its header. It must still refuse, say, -e dry_run=true."""
     header = re.match(r"(?:#.*\n)*", runbook.read_text())
-    names = set(re.findall(r'\b([a-z_]+)(?:=|": )', header[0] if header else ""))
-    if names & {"mode", "face"}:
-        names |= {"mode", "face"}
-    return names | COMMON if names else set()
+    return set(re.findall(r'\b([a-z_]+)(?:=|": )', header[0] if header else ""))
 
 
 def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
     """Return an error message if `name` looks like a runbook argument that this runbook would ignore, else an empty string."""
-    if name in taken | NOT_TYPOS or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
+    if name in taken | NOT_TYPOS or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) == "false"):
         return ""
     word = name.lower().replace("-", "_")
     if word in DRY_RUN:

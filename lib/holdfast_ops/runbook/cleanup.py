@@ -16,6 +16,7 @@ from typing import Any
 
 import yaml
 
+from . import declaration
 from .child import Launcher, wait
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -55,7 +56,7 @@ LiteralDumper.add_representer(
 )
 
 
-def write(file: Path, undo: list[Undo]) -> None:
+def write(file: Path, undo: list[Undo], declared: Any) -> None:
     """Write the rollback playbook, last change first. It can be run again once unreachable hosts are back."""
     plays = []
     for one in reversed(undo):
@@ -69,6 +70,8 @@ def write(file: Path, undo: list[Undo]) -> None:
         if serial := one.what.get("serial"):  # for steps that would cause an outage on all hosts at once
             play["serial"] = serial
         plays.append(play | {"tasks": [task]})
+    if declared:  # so that the rollback normalizes the arguments as the run did
+        plays[0]["vars"] = {declaration.VARIABLE: declared}
     plain = json.loads(json.dumps(plays))  # PyYAML cannot dump Ansible's str subclasses
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
     for name in ("group_vars", "callback_plugins"):  # link these so that the rollback gets a runbook's variables and settings
@@ -76,14 +79,14 @@ def write(file: Path, undo: list[Undo]) -> None:
             link.symlink_to(ROOT / "playbooks" / name)
 
 
-def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable: set[str]) -> str:
+def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable: set[str], declared: Any) -> str:
     """Run the rollback. Returns instructions for the operator if it is incomplete, else an empty string."""
     file, log = directory / PLAYBOOK, directory / "put_back.log"
     skipped = {host for one in undo for host in one.hosts} & unreachable
     limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(skipped))])] if skipped else []
     causes = [f"{', '.join(sorted(skipped))} did not answer"] if skipped else []
     try:
-        write(file, undo)
+        write(file, undo, declared)
         with log.open("w") as output:
             code, _ = wait(launcher.start("ansible-playbook", [str(file), *limit], output), ROLLBACK_SECONDS)
         if code != 0:

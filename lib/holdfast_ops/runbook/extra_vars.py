@@ -1,7 +1,7 @@
 """Finds -e options whose value Ansible would cut short or fail to parse, and quotes them correctly.
 
 Ansible splits NAME=VALUE text at spaces and drops the words that have no `=`, so `-e 'key=cart 17'` means the key `cart`.
-Shared by holdfast-deploy, which runs without Ansible, and by lib/holdfast_ops/runbook/arguments.py.
+Shared by holdfast-deploy, which runs without Ansible, and by the supervisor.
 """
 
 import json

@@ -3,7 +3,7 @@
 Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable HOLDFAST_RUN, which Ansible's
 workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open on, so even a killed run leaves a record.
 
-The gate that stops the run is plugins/ansible_patches/runbook_gate.py. A run that stops before phase 5 Switch is rolled back.
+A run that stops before phase 5 Switch is rolled back.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from ansible import context
 from ansible.errors import AnsibleError
@@ -33,20 +33,18 @@ from ansible_patches.runbook_data import custom_stats, load_extra_vars
 
 from .. import paths
 from ..version import commit
-from . import arguments, cleanup, drill_evidence, operator_key, record, stop, summary
+from . import arguments, cleanup, declaration, drill_evidence, operator_key, record, stop, summary
 from .child import Launcher
 from .console import Console
+from .gate import CLOSE, PHASE, SWITCH, Gate
 from .record import HIDDEN, Phase, Task, now, without_secrets
 
-#: Parses a play's name into its phase number and title: "5 Switch: DNS" gives 5 and "Switch".
-PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
 #: Actions that contact no host. Their time counts as Ansible overhead.
 CONTROLLER_ACTIONS = re.compile(
     r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)"
 )
 #: The module that maintains the lock. Its changes do not count as changes made by the runbook.
 LOCK = "runbook_lock"
-OPEN, SWITCH, CLOSE = 1, 5, 8
 
 
 def host_aliases(playbook: Any) -> dict[str, list[str]]:
@@ -62,12 +60,6 @@ def host_aliases(playbook: Any) -> dict[str, list[str]]:
                 str(template(known[name])) for name in ("ansible_host", "address", "public_address", "zone") if name in known
             ]
     return found
-
-
-def normalize_arguments(playbook: Any) -> None:
-    """Normalize the -e arguments in place. Ansible parses them once, and every play reads that same dictionary."""
-    given = load_extra_vars(playbook._loader)
-    given.update(arguments.normalized(given, lambda: host_aliases(playbook)))
 
 
 class Supervisor(CallbackBase):
@@ -89,32 +81,28 @@ class Supervisor(CallbackBase):
         self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
         self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
         self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
+        self.gate = Gate()
         self.closed = self.done = False
 
     # Ansible's callback events.
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         path = Path(playbook._file_name).resolve()
-        if path.name == cleanup.PLAYBOOK or path.parent.name == "runbooks":
-            require_tested()
-        if path.name == cleanup.PLAYBOOK:  # a rollback playbook is not a new run, but gets the failed run's arguments
-            normalize_arguments(playbook)
-        else:
+        is_rollback = path.name == cleanup.PLAYBOOK  # not a new run, but it gets the failed run's arguments
+        if not is_rollback:
             os.environ.pop("HOLDFAST_RUN", None)
-        if path.parent.name != "runbooks":
-            self.disabled = True
+        self.disabled = path.parent.name != "runbooks"
+        if is_rollback or not self.disabled:
+            require_tested()
+            self._read_arguments(playbook, path)
+        if self.disabled:
             return
-        if refusal := arguments.refusal(sys.argv, load_extra_vars(playbook._loader), path):
-            self._display.display(f"{refusal}\nNothing was changed.", color="red", stderr=True)
-            raise SystemExit(2)
-        normalize_arguments(playbook)
         if context.CLIARGS.get("start_at_task"):
             raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
-        gate = runbook_gate.Gate(self._passed, finished=lambda: self.closed)
-        gate.install()
-        self.launcher = Launcher(playbook._loader, gate.passwords)
+        self.launcher = Launcher(playbook._loader, passwords={})
+        runbook_gate.install(self.gate.admit, self._passed, self.launcher.passwords)
         self._start_module = functools.partial(cleanup.start_module, self.launcher, self._display.warning)
         given = dict(load_extra_vars(playbook._loader))
         self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
@@ -127,10 +115,29 @@ class Supervisor(CallbackBase):
         atexit.register(self._interrupted)
         signal.signal(signal.SIGTERM, functools.partial(self._terminated, signal.getsignal(signal.SIGTERM)))
 
+    def _read_arguments(self, playbook: Any, path: Path) -> None:
+        """Check the -e arguments and normalize them in place. Ansible parses them once, and every play reads that same dictionary."""
+        given = load_extra_vars(playbook._loader)
+        self.declared = playbook.get_plays()[0].vars.get(declaration.VARIABLE)
+        try:
+            declared = None if self.declared is None else declaration.parse(self.declared)
+        except ValueError as mistake:
+            self._refuse(f"{path.name}: {mistake}. See docs/runbook-engine.md.")
+        if path.name != cleanup.PLAYBOOK:
+            if refusal := arguments.refusal(sys.argv, given, path, declared):
+                self._refuse(refusal)
+            if declared is not None and context.CLIARGS.get("skip_tags"):  # it could skip the task that rejects partial runs
+                self._refuse("--skip-tags would skip checks and steps of the runbook. Run it without that option.")
+        given.update(arguments.normalized(given, lambda: host_aliases(playbook), declared or {}))
+
+    def _refuse(self, message: str) -> NoReturn:
+        self._display.display(f"{message}\nNothing was changed.", color="red", stderr=True)
+        raise SystemExit(2)  # Ansible turns any other exception into a warning
+
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self.failures.clear()
-        # Plays imported from outside runbooks/ belong to the current phase.
-        if Path(play.get_path().rpartition(":")[0]).parent.name == "runbooks":
+        # Plays imported from outside runbooks/ belong to the current phase. Ansible announces a play without hosts even if it is skipped.
+        if Path(play.get_path().rpartition(":")[0]).parent.name == "runbooks" and not self.gate.skips(str(play.get_name())):
             self._enter_phase(str(play.get_name()).strip())
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
@@ -174,10 +181,9 @@ class Supervisor(CallbackBase):
         self.unreachable.setdefault(result._host.get_name(), stop.Failure.of(result))
 
     def _passed(self, outcome: runbook_gate.Outcome) -> bool:
-        """Whether the run may continue. Phases 1 Open and 8 Close tolerate unreachable hosts, unless the play needs all of them."""
         self.console.status()
         number = self.phase.number if self.phase else None
-        if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.aborted)):
+        if self.gate.passed(outcome, number):
             return True
         title = f"phase {number} {self.phase.title}" if self.phase else f"the play {outcome.play.get_name()}"
         found = {host: self.failures[host] for host in sorted(outcome.failed) if host in self.failures}
@@ -217,7 +223,7 @@ class Supervisor(CallbackBase):
         if undo and self.record_file:
             self.console.say("Cleaning up ..." if switch_started else "Rolling back ...")
             self.console.status("Running put_back.yml")
-            state = cleanup.roll_back(self.launcher, self.record_file.parent, undo, set(self.unreachable)) or state
+            state = cleanup.roll_back(self.launcher, self.record_file.parent, undo, set(self.unreachable), self.declared) or state
         if (self.record["fault"] or {}).get("kind") == "power" and not switch_started and "zone" not in self.record["fault"]:
             state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
         self.record |= {"failed_phase": stopped.title, "failed_hosts": list(stopped.failures), "stopped": stopped.recorded(state)}
@@ -248,6 +254,7 @@ class Supervisor(CallbackBase):
     # Data from role `evidence`.
 
     def _on_role_data(self, host: str, data: dict[str, Any], become: bool) -> None:
+        self.gate.skip_to = data.get("skip_to_phase", self.gate.skip_to)
         if opened := data.get("open"):
             self.locked[host] = (become, opened["lock_file"])
             if not self.record_file:
@@ -262,7 +269,7 @@ class Supervisor(CallbackBase):
                 self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
         if self.record_file and "close" in data:
             self.locked.pop(host, None)
-            self.closed = True
+            self.closed, self.gate.skip_to = True, CLOSE + 1
         self.down.update(data.get("down") or ())
         for one in data.get("undo") or []:
             cleanup.remember(self.undo, host, one, become)

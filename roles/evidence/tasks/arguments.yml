@@ -8,4 +8,6 @@
     fail_msg: "{{ __evidence_wrong | join(' ') }}"
     quiet: true
   vars:
-    __evidence_wrong: "{{ evidence_arguments | rejectattr('right') | map(attribute='say') | list }}"
+    __evidence_wrong: >-
+      {{ runbook_arguments | default({}) | evidence_argument_errors(hostvars, inventory_hostname)
+         + evidence_arguments | rejectattr('right') | map(attribute='say') | list }}
