@@ -16,16 +16,23 @@
   vars:
     runbook_arguments:
       host: {type: host, required: true, help: the node's host}
-      node: {type: node, required: true, help: the node to restore}
+      node: {required: true, help: the node to restore}
       to: {type: timestamp, choices: [newest, nothing], required: true, nonempty: true, help: "the newest backup, an empty node, or a point in time"}
       undo: {metavar: <run>, nonempty: true, instead_of: to, help: bring back the data saved by the run whose evidence directory has this name}
       restore_from: {type: keyword, choices: [host, repository], help: "repository ignores the local backups (default: host)"}
       confirm: {metavar: <node>, help: skip the prompt}
       drill: {type: boolean, help: measure the restore if the inventory allows drills}
+    host_nodes: "{{ (hostvars[host | default('')] | default({})).restore_host_nodes | default([]) }}"
+    nodes_there: "{{ host_nodes | map(attribute='name') | list }}"
+    nodes_meant: "{{ node | default('') | node_names(host_nodes) }}"
   tasks:
     - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
+      vars:
+        evidence_arguments:
+          - right: "{{ nodes_meant | length == 1 and (nodes_there | length == 0 or nodes_meant is subset(nodes_there)) }}"
+            say: "node is {{ node | default('not given', true) }}; {{ host | default('the host', true) }} has {{ nodes_there | join(', ') or 'none' }}."
 
 - name: "1 Open: take the lock"
   hosts: zones

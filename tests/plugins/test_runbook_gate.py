@@ -1,7 +1,5 @@
 """The phase gate: no phase starts after a failure on any host. Real runbooks, with the stubs of runbook_stage.py."""
 
-import shutil
-
 import pytest
 from loaded_ansible import playbook
 from runbook_stage import ROLE_FACTS, ROOT, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
@@ -178,15 +176,8 @@ def test_a_runbook_is_refused_without_the_callback_plugin(tmp_path):
 @pytest.mark.long
 def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
-    for name in ("lib", "plugins", "roles/_common"):
-        shutil.copytree(ROOT / name, tmp_path / "open" / name)
-    (tmp_path / "open/app").symlink_to(ROOT / "app")
-    gate = tmp_path / "open/lib/holdfast_ops/runbook/gate.py"
-    gate.write_text(gate.read_text() + "Gate.admit, Gate.passed = lambda *_: 'run', lambda *_: True\n")
-    ungated = Stage(tmp_path / "stage", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path / "open/plugins/callback"))
-    # Copied because Ansible prefers the callback plugins next to a playbook.
-    shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)
-    (tmp_path / "open/playbooks").symlink_to(ROOT / "playbooks")
-    ungated._file = lambda runbook: tmp_path / f"open/runbooks/{runbook}.yml"
+    ungated = Stage(tmp_path)
+    with (tmp_path / "strategies/here.py").open("a") as strategy:
+        strategy.write("from holdfast_ops.runbook.gate import Gate\nGate._shut = property(lambda _: False, lambda *_: None)\n")
     result = ungated.run("dr_failback", dead=("a1", "b1"))
     assert "dns_failover/point" in [entry for _, entry, _ in result.called], result.output

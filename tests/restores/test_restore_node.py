@@ -73,8 +73,8 @@ def test_refused_runs_change_nothing(restores, apps):
     before = restores.tree()
     for expected, variables in {
         "host is 'there'": {"host": "there", "to": "newest"},
-        "to is 'newest', undo is 'x'. Nothing was changed": {"to": "newest", "undo": "x"},
-        "to is '', undo is ''. Nothing was changed": {},
+        "-e undo=<run>": {"to": "newest", "undo": "x"},
+        "-e to=newest": {},
         "node is db_g9; here has db_g1": {"node": "db_g9", "to": "newest"},
         "node is not given; here has db_g1": {"node": "", "to": "newest"},
         "is before the first": {"to": "2020-01-01T00:00:00Z"},

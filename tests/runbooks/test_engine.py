@@ -12,7 +12,7 @@ from loaded_ansible import playbook
 from runbook_stage import Stage, plays
 from runs import ROOT, RUNBOOK, Runs
 
-GROUPS = {"all": ["a1", "o1"], "zones": ["a1"], "operations": ["o1"], "region_east": ["a1"]}
+GROUPS = {"zones": ["a1"], "operations": ["o1"], "region_east": ["a1"]}
 
 
 def test_the_documented_runbook_works(tmp_path):
@@ -38,7 +38,7 @@ def test_help_lists_the_declared_arguments():
         ("dr_failover", "to=east drill=yes fault=link by=itself accept_data_loss=0", "drill=no fault=none by= accept_data_loss=lots"),
         ("dr_follow", "to=east replay=", "to=west replay=all"),
         ("deploy", "to=3F2A91C2", "to=3f2a91c2x"),
-        ("restore_node", "host=a1 node=a1 undo=run", "host=o1 node=db_g2 to=newest to="),
+        ("restore_node", "host=a1 node=a1 undo=run", "host=o1 node= to=newest to="),
         ("restore_region", "to= undo=run abandon=", "abandon=run undo="),
         ("rotate_certificates", "renew=leaves stage=any", "renew=ca"),
         ("rotate_secrets", "stage=use only=redis,tokens", "only=redis,all"),
@@ -48,8 +48,7 @@ def test_help_lists_the_declared_arguments():
 def test_one_wrong_argument_spoils_a_valid_command(runbook, accepted, refused):
     def errors(typed):
         variables = dict(pair.split("=") for pair in typed.split())
-        variables |= {"groups": GROUPS, "restore_host_nodes": [{"name": "db_g1", "host": "a1"}]}
-        return validation.errors(plays(runbook)[0]["vars"]["runbook_arguments"], {"a1": variables, "o1": {}}, "a1")
+        return validation.errors(plays(runbook)[0]["vars"]["runbook_arguments"], variables, GROUPS)
 
     assert errors(accepted) == []
     assert [pair for pair in refused.split() if not errors(f"{accepted} {pair}")] == []
@@ -61,13 +60,13 @@ def test_a_mistake_in_a_declaration_is_an_error(fields):
         declaration.parse({"mine": {"help": "any"} | fields})
 
 
-def test_a_runbook_without_a_declaration_keeps_its_checks(tmp_path):
+def test_a_runbook_without_a_declaration_keeps_its_checks_and_the_old_output_names(tmp_path):
     runs = Runs(tmp_path)
     check = """- hosts: all
   tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: arguments}, run_once: true}]
-  vars: {evidence_arguments: [{right: "{{ stage != 'drop' }}", say: TOO_EARLY}]}"""
+  vars: {evidence_arguments: [{right: "{{ stage != 'drop' }}", say: "{{ __evidence_run.runbook }} is TOO_EARLY"}]}"""
     (tmp_path / "runbooks/move.yml").write_text(f"# Options: stage=use\n{check}{RUNBOOK}")
-    for option, expected in (("stage=DROP", "TOO_EARLY"), ("dry_run=true", "--check")):
+    for option, expected in (("stage=DROP", "move is TOO_EARLY"), ("dry_run=true", "--check")):
         code, output = runs.run("-e", option)
         assert code == 2 and expected in output.rpartition("Cause:")[2] and not runs.records(), output
 
@@ -79,7 +78,7 @@ def stage(tmp_path_factory):
 
 @pytest.mark.parametrize("option", ["--skip-tags=always", "--tags=untagged"])
 def test_tags_cannot_bypass_the_checks(stage, option):
-    refused = stage.run("change_zones", option)
+    refused = stage.run("dr_failover", option)
     assert refused.code == 2 and not refused.called, refused.output
 
 

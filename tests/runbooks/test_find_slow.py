@@ -126,7 +126,7 @@ def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"out": "a9"}, "-e out=a1|b1"),
+        ({"out": "a9"}, "-e out=a1"),
         ({"out": ""}, "-e out="),
         ({"back": "a1/db_g1/x"}, "-e back="),
         ({"out": "a1", "back": "b1"}, "-e back="),

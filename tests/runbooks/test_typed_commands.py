@@ -10,7 +10,8 @@ PAGES = [file for file in project_files(ROOT) if file.suffix == ".md" and file.n
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 def test_every_documented_command_is_valid(page):
-    assert {command: reason for command in code(page.read_text()) if (reason := problem(command))} == {}
+    commands = [command for command in code(page.read_text()) if "post_notice" not in command]  # an example, which test_engine.py runs
+    assert {command: reason for command in commands if (reason := problem(command))} == {}
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,6 @@ TYPES = {
     "region": "<region>",
     "host": "<host>",
     "part": "<host>[/<container>]",
-    "node": "<node>",
 }
 
 

@@ -62,7 +62,13 @@ def host_aliases(playbook: Any) -> dict[str, list[str]]:
     return found
 
 
-class Supervisor(CallbackBase):
+def define_renamed_outputs(playbook: Any) -> None:
+    """Define the old names as inventory variables, so that they can also be read through hostvars."""
+    aliases = playbook._loader.load_from_file(str(Path(__file__).with_name("renamed_outputs.yml")), trusted_as_template=True)
+    playbook.get_plays()[0].get_variable_manager()._inventory.groups["all"].vars.update(aliases)
+
+
+class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
     """Follows one run; does nothing for playbooks outside a directory named runbooks."""
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
@@ -110,6 +116,8 @@ class Supervisor(CallbackBase):
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
         self.record = record.new(path.stem, operator, commit(), inventory, given)
+        if self.declared is None:
+            define_renamed_outputs(playbook)
         self.console = Console(self._display)
         self.console.progress(f"Running {path.stem}. Ansible's output goes to {self.console.log}")
         atexit.register(self._interrupted)

@@ -12,16 +12,13 @@ from typing import Any
 from . import argument_forms, declaration
 from .declaration import Argument
 
+Groups = Mapping[str, list[str]]
 VERSION = re.compile(r"([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?")
 
 
 class Validation:
-    """Checks the variables of one host. `hostvars` is read only to find the nodes of the argument `host`."""
-
-    def __init__(self, arguments: Mapping[str, Argument], hostvars: Mapping[str, Any], host: str) -> None:
-        self.arguments, self.hostvars = arguments, hostvars
-        variables = hostvars[host]
-        self.groups = variables["groups"]
+    def __init__(self, arguments: Mapping[str, Argument], variables: Mapping[str, Any], groups: Groups) -> None:
+        self.arguments, self.groups = arguments, groups
         sources = {name: "face" if name == "mode" else name for name in arguments}  # runbooks and roles read -e mode as `face`
         #: The defined arguments as text. An empty one counts as omitted, unless it is declared `nonempty`.
         self.values = {name: _text(arguments[name], variables[source]) for name, source in sources.items() if source in variables}
@@ -40,10 +37,10 @@ class Validation:
         if not value:
             return f"{name} is empty. {self._advice(argument)}" if value == "" and argument.nonempty else ""
         if value not in argument.choices and not self._has_type(argument, value):
-            cause = argument_forms.timestamp_error(value) if argument.type == "timestamp" else f"{value!r} is not valid."
-            return f"{name}: {cause} {self._advice(argument)}"
+            cause = f"-e {name}={argument_forms.timestamp_error(value)}" if argument.type == "timestamp" else f"{name} is {value!r}."
+            return f"{cause} {self._advice(argument)}"
         unmet = [needed if "=" in needed else self.arguments[needed].usage() for needed in argument.requires if not self._holds(needed)]
-        return f"{name} also needs -e {' and -e '.join(unmet)}." if unmet else ""
+        return f"{name} also needs {', and '.join(map(_options, unmet))}." if unmet else ""
 
     def _holds(self, condition: str) -> bool:
         """Evaluate NAME (the argument is given) or NAME=A|B (it has one of these values)."""
@@ -67,24 +64,22 @@ class Validation:
                 return value in found
             case "part":
                 return re.sub(r"/[^/]+$", "", value) in found
-            case "node":
-                meant = argument_forms.node_names(value, self._nodes())
-                return len(meant) == 1 and (not found or meant[0] in found)
         return not argument.choices
-
-    def _nodes(self) -> list[dict[str, Any]]:
-        host = self.values.get("host", "")
-        return list(self.hostvars[host].get("restore_host_nodes", [])) if host in self.groups["all"] else []
 
     def _in_inventory(self, argument: Argument) -> list[str]:
         if argument.type == "region":
             return [group.removeprefix("region_") for group in self.groups if group.startswith("region_")]
         if argument.type in ("host", "part"):
             return list(dict.fromkeys(host for group in argument.groups for host in self.groups.get(group, [])))
-        return [node["name"] for node in self._nodes()] if argument.type == "node" else []
+        return []
 
     def _advice(self, *alternatives: Argument) -> str:
-        return f"Give {' or '.join(f'-e {one.usage(self._in_inventory(one))} ({one.help})' for one in alternatives)}."
+        return f"Give {', or '.join(f'{_options(one.usage(self._in_inventory(one)))} ({one.help})' for one in alternatives)}."
+
+
+def _options(usage: str) -> str:
+    """Spell out NAME=A|B as options that are safe to paste into a shell."""
+    return "-e " + usage.replace("|", f" or -e {usage.partition('=')[0]}=")
 
 
 def _text(argument: Argument, value: Any) -> str:
@@ -95,9 +90,9 @@ def _text(argument: Argument, value: Any) -> str:
     return str(value).strip().lower() if argument.type == "version" else str(value)
 
 
-def errors(declared: Any, hostvars: Mapping[str, Any], host: str) -> list[str]:
+def errors(declared: Any, variables: Mapping[str, Any], groups: Groups) -> list[str]:
     arguments = declaration.parse(declared)
-    return list(filter(None, map(Validation(arguments, hostvars, host).error, arguments.values())))
+    return list(filter(None, map(Validation(arguments, variables, groups).error, arguments.values())))
 
 
 FILTERS = {"evidence_argument_errors": errors}

@@ -8,6 +8,8 @@
     fail_msg: "{{ __evidence_wrong | join(' ') }}"
     quiet: true
   vars:
+    __evidence_defined: "{{ query('ansible.builtin.varnames', '^(face|' ~ runbook_arguments | default({}) | join('|') ~ ')$') }}"
+    __evidence_values: "{{ dict(__evidence_defined | zip(query('ansible.builtin.vars', *__evidence_defined))) }}"
     __evidence_wrong: >-
-      {{ runbook_arguments | default({}) | evidence_argument_errors(hostvars, inventory_hostname)
+      {{ runbook_arguments | default({}) | evidence_argument_errors(__evidence_values, groups)
          + evidence_arguments | rejectattr('right') | map(attribute='say') | list }}
