@@ -29,7 +29,7 @@ AREAS = {
     "client": "client distance tokens",
     "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
     f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip switch restore_region",
-    f"{APP}/agent {APP}/region roles/witness": "auto_drills auto_quiet",
+    f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",
     f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
     f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py": "failover distance",
     f"{APP}/backup roles/backup roles/restore* runbooks/restore_* playbooks/backup.yml": "backup restore_node restore_region",

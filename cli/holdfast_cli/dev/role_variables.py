@@ -59,7 +59,14 @@ PLAYBOOK_OPTIONS = {
 #: The text to show in place of a main setting's computed default.
 DEFAULT_TEXTS = {"backup_repository": "the operations host"}
 #: Variables to list as settings even though a play sets them, which would normally classify them as derived.
-TUNABLE = {"backup_server_directory", "drill_reads_per_second", "drill_seconds", "drill_writes_per_second", "verify_strict"}
+TUNABLE = {
+    "drill_outage_seconds",
+    "backup_server_directory",
+    "drill_reads_per_second",
+    "drill_seconds",
+    "drill_writes_per_second",
+    "verify_strict",
+}
 #: Variables to list as derived even though no play sets them: a role or the command line sets them for one run.
 PER_RUN = {"docker_engine_reached", "drill_zone", "evidence_fault", "evidence_measured", "images_refresh", "upkeep_succeeded"}
 PER_RUN |= {"network_ssh_timeout_seconds"}
