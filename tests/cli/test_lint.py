@@ -13,10 +13,11 @@ from holdfast_ops import paths
     ("tool", "script", "fault", "code"),
     [
         ("ruff", "#!/usr/bin/python3 -I\nprint(1)\n", "print(missing)\n", "F821"),
+        ("ruff", "#!/usr/bin/python3\nimport os\n\nos.sync()\n", "os.system(input())\n", "S605"),
         ("mypy", "#!/usr/bin/env python3\nport = 1\n", 'port = "one"\n', "[assignment]"),
         ("shellcheck", '#!/bin/sh\nls "$1"\n', "ls $1\n", "SC2086"),
     ],
-    ids=["ruff", "mypy", "shellcheck"],
+    ids=["ruff", "security", "mypy", "shellcheck"],
 )
 def test_a_fault_in_a_new_script_without_extension_is_found(tool, script, fault, code, tmp_path):
     for name in (".gitignore", "pyproject.toml"):

@@ -245,7 +245,7 @@ class Stage:
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
                 self._role(role, entry, *([REGISTER_UNDO] if entry == "remember" else []))
         shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", roles / "dns_failover/tasks")
-        for folder in ("vars", "library", "defaults"):
+        for folder in ("vars", "action_plugins", "library", "defaults"):
             shutil.copytree(ROOT / "roles/dns_failover" / folder, roles / "dns_failover" / folder)
 
     def _role(self, role: str, entry: str, *more: dict[str, Any]) -> None:

@@ -100,7 +100,7 @@ class Node:
         timer = threading.Timer(FILL_SECONDS, process.kill)
         timer.start()
         try:
-            assert process.stdin is not None
+            assert process.stdin is not None  # noqa: S101 - narrows the type
             with contextlib.suppress(BrokenPipeError), process.stdin:  # the caller reports redis-cli's output
                 for chunk in chunks:
                     process.stdin.write(chunk)

@@ -184,7 +184,7 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
 
 def systemd_options() -> list[str]:
     """The Docker options needed to run systemd as PID 1 and a nested Docker Engine."""
-    options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]
+    options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]  # noqa: S108 - the container's own
     if CGROUP_V2.exists():
         # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also host/boot.sh.
         return [*options, "--cgroupns", "private"]

@@ -114,7 +114,12 @@ def start_module(
     role = ROOT / "roles/evidence"
     try:
         process = launcher.start(
-            "ansible", command, subprocess.PIPE, ANSIBLE_LIBRARY=f"{role}/library", ANSIBLE_ACTION_PLUGINS=f"{role}/action_plugins"
+            "ansible",
+            command,
+            subprocess.PIPE,
+            ANSIBLE_LIBRARY=f"{role}/library",
+            ANSIBLE_ACTION_PLUGINS=f"{role}/action_plugins",
+            ANSIBLE_MODULE_UTILS=f"{ROOT}/roles/_common/module_utils",
         )
     except OSError as error:
         warn(f"{module}: {error}")

@@ -58,6 +58,9 @@
     group: root
     mode: "0644"
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the backup script
   ansible.builtin.copy:
     src: holdfast-backup

@@ -40,6 +40,9 @@
     mode: "0644"
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the maintenance script
   ansible.builtin.copy:
     src: holdfast-backup-keep

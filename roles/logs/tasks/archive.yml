@@ -2,6 +2,9 @@
 - name: Set up the archive repository
   ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the archive script and timer
   ansible.builtin.copy:
     src: "{{ item.name }}"

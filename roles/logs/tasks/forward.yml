@@ -19,6 +19,9 @@
       hides_addresses: "{{ logs_hides_addresses | bool }}"
   register: __logs_forward_settings
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the forwarder and its systemd unit
   ansible.builtin.copy:
     src: "{{ item.path | basename }}"

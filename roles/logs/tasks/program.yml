@@ -35,6 +35,9 @@
     mode: "0400"
   register: __logs_written
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the script and its systemd unit
   ansible.builtin.copy:
     src: "holdfast-logs-{{ __logs_program }}{{ item.suffix }}"

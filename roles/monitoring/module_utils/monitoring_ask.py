@@ -22,7 +22,7 @@ class Monitor:
         """Returns the response body. Raises OSError, also for an HTTP error status."""
         headers = {"Authorization": self.login, "Content-Type": "application/json"}
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.url + path, data, headers, method=method)
+        request = urllib.request.Request(self.url + path, data, headers, method=method)  # noqa: S310 - a monitor's URL
         with self.opener.open(request, timeout=SECONDS) as response:
             return str(response.read(), "utf-8")
 

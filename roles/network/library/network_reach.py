@@ -65,7 +65,7 @@ def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float
     options = ["LogLevel=DEBUG1", "BatchMode=yes", "ControlMaster=no", "ControlPath=none", "PreferredAuthentications=none"]
     command = ["ssh", *(f"-o{option}" for option in options), *arguments, *(["-p", str(port)] if port else []), address, "true"]
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)
-    assert process.stderr
+    assert process.stderr  # noqa: S101 - narrows the type
 
     def stop() -> None:
         try:

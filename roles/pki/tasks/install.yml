@@ -7,6 +7,9 @@
     mode: "0755"
   loop: [/etc/holdfast/certificates, /usr/local/lib/holdfast]
 
+- name: Install the metric file writer
+  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
+
 - name: Install the programs
   ansible.builtin.copy:
     src: "holdfast-certificates-{{ item }}"

@@ -236,7 +236,7 @@ class Find:
                     continue
             copied = snapshot.get("summary", {}).get("total_bytes_processed", 2 * planned["bytes"])
             return {"snapshot": snapshot["id"], "store": store, "copied_bytes": copied, **planned}
-        assert refusal
+        assert refusal  # noqa: S101 - narrows the type
         raise refusal
 
 

@@ -15,6 +15,7 @@
     mode: "{{ item.mode }}"
   loop:
     - {directory: /usr/local/lib/holdfast, src: ../images/files/inspect.sh, mode: "0644"}
+    - {directory: /usr/local/lib/holdfast, src: ../_common/module_utils/holdfast_textfile.py, mode: "0644"}
     - {directory: /usr/local/lib/holdfast, src: module_utils/upkeep_reboot.py, mode: "0644"}
     - {directory: /usr/local/lib/holdfast, src: files/holdfast-updates, mode: "0755"}
     - {directory: /etc/systemd/system, src: files/holdfast-updates.service, mode: "0644"}
