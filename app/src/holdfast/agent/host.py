@@ -33,7 +33,7 @@ class Host:
             return f"cannot read the runbook lock: {error}", False
 
     def unwritable(self) -> str:
-        """Why a node's role could not be saved; '' if it could."""
+        """Return why the agent cannot write a local node's role files, or '' if it can write them all."""
         for directory in self._directories():
             if not (os.access(directory, os.W_OK) and os.access(directory / "replication.conf", os.R_OK)):
                 return f"the agent cannot write the role of {directory.name}. Run playbooks/site.yml"

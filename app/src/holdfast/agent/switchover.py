@@ -63,7 +63,7 @@ class Worker:
         return Exit.OK
 
     def _await_workers(self) -> None:
-        """Wait for all workers. Each announces itself with CLIENT SETNAME, which unlike a key vanishes if it dies."""
+        """Wait for all workers. Each announces itself with CLIENT SETNAME, so a dead worker leaves no stale marker."""
         if reason := self._host.unwritable():
             raise RegionRefused(reason)
         name = f"switchover-{self._plan.epoch}"
@@ -81,7 +81,7 @@ class Worker:
         self._started = ticks.boottime()
 
     def _elapsed(self) -> float:
-        """Return the elapsed seconds or raise TimeoutError, so that a suspended worker cannot act on stale state."""
+        """Return the elapsed seconds. Raise TimeoutError after WORK_SEC, to stop a worker that was suspended."""
         if (seconds := ticks.boottime() - self._started) > WORK_SEC:
             raise TimeoutError(f"gave up after {WORK_SEC:g} s, because a node or another host's worker does not answer")
         return seconds

@@ -31,12 +31,12 @@ def reading(sent_ms: float, received_ms: float, node_ms: float) -> Reading:
 
 
 def deadline(last: Reading, before: Reading, at_ms: float) -> int:
-    """Convert the caller's time ``at_ms`` to the last millisecond that the node's clock has certainly passed by then.
+    """Convert the deadline ``at_ms`` from the caller's clock to the node's clock, erring on the early side.
 
-    The node may have read its clock at any point in the round trip, so the result is early by the reply's latency. No
-    time is wasted, since the reply to a write takes as long. The previous reading, ``before``, is used if it gives a
-    later result, so that one slow reply does not shorten the next writes' deadlines. It is ignored if ``last`` shows
-    that the clock has been set back.
+    The result is early by the reply's latency, because the node may have read its clock at any point in the round trip.
+    That wastes no time, since a write's reply needs as long to return. The previous reading, ``before``, is used if it
+    gives a later result, so that one slow reply does not shorten the next writes' deadlines. It is ignored if ``last``
+    shows that the clock has been set back.
     """
     lower_bound, earlier = (r.ahead_ms - r.round_trip_ms / 2 for r in (last, before))
     if lower_bound < earlier <= lower_bound + last.round_trip_ms:

@@ -61,7 +61,7 @@ from ..nodes.horizon import CLOSED, Checkpoint
 from ..versions import Version, hlc_of
 from .positions import Position
 
-#: How many times step 2 polls the replication positions before it postpones the batch, and the pause before each poll.
+#: How many times to poll for replication to catch up before postponing a batch, and the pause before each poll.
 MAX_POLLS, POLL_PAUSE_SEC = 12, 0.15
 
 
@@ -69,9 +69,9 @@ MAX_POLLS, POLL_PAUSE_SEC = 12, 0.15
 class Marks:
     """A node's garbage collection state, which shows whether its data predates a collection.
 
-    ``mark``: the last batch announced on this node. ``done``: the last batch that removed something here. Every node
-    was marked before that, so a node whose mark is below another's ``done`` has data from before that batch.
-    ``floor``: the highest version in any batch, or ''.
+    ``mark``: the number of the last batch announced on this node. ``done``: that of the last batch that removed keys
+    here. A batch is announced on all nodes before it removes keys, so a ``mark`` below another node's ``done`` reveals
+    older data. ``floor``: the highest version in any batch, or ''.
     """
 
     mark: int = 0
@@ -113,7 +113,7 @@ class Reason(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Inspect:
-    """Read a node's state for steps 1 and 2, after a pause of ``rest_sec``."""
+    """Read a node's entries for ``keys``, its marks and its replication positions, after a pause of ``rest_sec``."""
 
     guard: Guard
     keys: tuple[str, ...]
@@ -122,7 +122,7 @@ class Inspect:
 
 @dataclass(frozen=True, slots=True)
 class Send:
-    """Send tombstones to a node that lacks them. They count as a bulk copy page requested under ``mark``."""
+    """Send tombstones to a node that lacks them. The node rejects them if its mark has risen above ``mark``."""
 
     guard: Guard
     mark: int
@@ -245,7 +245,7 @@ def collect(
         if attempt == MAX_POLLS:
             return Collected(0, Reason.LAG, late)
         replies = yield [(n, Inspect(g, (), POLL_PAUSE_SEC)) for n, g in members.items()]
-        # A node that did not reply is polled again. Step 3 checks its guard in any case.
+        # A missing reply is harmless: the node is polled again, and the Mark step checks its guard anyway.
         states |= {n: t for n, t in zip(members, replies, strict=True) if isinstance(t, NodeState)}
     mark = max(*(state.mark + 1 for state in states.values()), min(state.now_ms for state in states.values()))
     floor = max((v for _, v in ready), key=lambda v: Version.parse(v).order())
@@ -272,7 +272,7 @@ def _ready(
     grace_ms: int,
     horizon: str,
 ) -> tuple[tuple[tuple[str, str], ...], Collected]:
-    """Return the rows that pass step 1, and the last reason found for rejecting one."""
+    """Return the rows that every node is ready to collect (step 1), and the last reason for rejecting a row."""
     ready: list[tuple[str, str]] = []
     blocked = Collected()
     limit = min(state.now_ms for state in states.values()) - grace_ms

@@ -200,8 +200,7 @@ def prepare_merge(
 ) -> tuple[int, str]:
     """Check that ``origin`` may be fully merged into ``local``.
 
-    Return the local node's collection mark, to be sent with each page, and an error message ('' if the merge may
-    proceed).
+    Return (the local node's collection mark, an error message or ''). Each page of the merge must carry that mark.
     """
     ours, theirs = (
         Marks.parse(call(n, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:]) for n in (local, origin)

@@ -32,7 +32,7 @@ LAG_MS = 10_000
 STALLED_MS = 60_000
 #: An upper bound on the duration of a cycle plus the clock skew between nodes.
 COLLECTION_SLACK_MS = 600_000
-#: The target size of the values that one script call hashes, which blocks the node for a millisecond or two.
+#: How many bytes of values one script call should hash. This much blocks the node for a millisecond or two.
 PAGE_BYTES = 256 * 1024
 PAGE_KEYS = 200
 #: The version of the hash format. Digests in another format are ignored, because all their buckets would differ.
@@ -162,10 +162,12 @@ def due(
     answering: Mapping[str, bool],
     lag_ms: int,
 ) -> bool:
-    """Whether replication should have delivered this entry to ``node`` by now, or is stalled.
+    """Whether anti-entropy should copy this entry to ``node`` instead of waiting for replication.
 
-    True for the node's own (lost) entries and those of removed origins. For another origin, true if the node caught up
-    with it after the cutoff, has not caught up for ``STALLED_MS``, or never did and the origin is unreachable.
+    Always True if the entry's origin is ``node`` itself or was removed. Otherwise True if ``node``:
+    - caught up with the origin after ``cutoff``, so the entry should have arrived;
+    - has not caught up for ``STALLED_MS``; or
+    - never caught up, and the origin is unreachable.
     """
     if version.origin == node or version.origin not in answering:
         return True
@@ -177,9 +179,9 @@ def due(
 
 
 def missing(theirs: Sequence[tuple[bytes, bytes, bytes, bytes]], held: Sequence[tuple[bytes, bytes]]) -> list[Missing]:
-    """Return the other node's (key, version, rank, hash) entries that beat the local (version, rank) in ``held``.
+    """Return the entries of ``theirs`` that are missing locally, or that win over the local entry.
 
-    An absent local entry is (b"", b"").
+    ``theirs`` has (key, version, rank, hash) per key. ``held`` has the local (version, rank), or (b"", b"") if absent.
     """
     found = []
     for (key, raw, content, entry), (ours, our_content) in zip(theirs, held, strict=True):

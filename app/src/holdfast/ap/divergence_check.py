@@ -187,8 +187,8 @@ class DivergenceCheck:
         """Scan ``node``, pausing between pages. Raises MergeAborted if it restarts or its guard changes."""
         youngest = f"{max(0, divergence.cutoff_ms(cycle, self._period_ms, self._lag)):012x}"
         collected = f"{max(0, divergence.collected_ms(cycle, self._period_ms, self._grace_ms)):012x}"
-        # While early collection is off, keep expired values in the digest for the whole tombstone grace period, so that
-        # it matches the digests of older replicators.
+        # While the horizon is closed, expired values are not collected early. Keep them in the digest for the whole
+        # tombstone grace period then, so that it matches the digests that older releases compute.
         grace_ms = self._grace_ms if self._horizon(guard.region_epoch) == CLOSED else self._expiry_grace_ms
         ended = divergence.ended_ms(cycle, self._period_ms, grace_ms)
         expired = f"{max(0, divergence.collected_ms(cycle, self._period_ms, grace_ms)):012x}"

@@ -25,7 +25,7 @@ Headers = list[tuple[str, str]]
 class HttpSessions:
     """Adds session tokens and cookies to AP reads and writes.
 
-    The first of ``secret_keys`` signs them, and all keys are accepted for verification.
+    The first of ``secret_keys`` is used for signing, and all are accepted for verification.
     """
 
     def __init__(self, ap: ApService, secret_keys: tuple[str, ...], ttl_sec: int) -> None:

@@ -27,8 +27,8 @@ class MergeAborted(Exception):
 class Merger:
     """Copies entries between nodes.
 
-    ``on_collision`` gets the source node and a flat list of the keys and versions for which the target had a different
-    value, and returns their number. ``pause`` is called after each chunk with the seconds to wait, and may raise.
+    ``on_collision(source, [key, version, ...])`` reports entries whose version has a different value on the target, and
+    returns their number. ``pause(seconds)`` is called after each chunk, and may raise to abort the merge.
     """
 
     def __init__(

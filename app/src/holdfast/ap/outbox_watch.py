@@ -33,7 +33,7 @@ class OutboxWatch:
         self._link = NodeLink(f"outbox-{origin}", settings.nodes[origin], settings.redis, self._timeout)
         self._replies: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         self._refused_until = 0.0
-        #: An XREAD is outstanding: nothing has been written since the last wait began.
+        #: True while an XREAD is outstanding, which means that no new entry has been seen since it was sent.
         self.blocked = False
 
     def start(self) -> None:

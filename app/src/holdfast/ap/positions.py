@@ -71,10 +71,10 @@ def worst(lags: Mapping[str, int | None]) -> int | None:
 def unmet(
     session: Session, node: str, incarnation: str, own_sequence: int, peers: Mapping[str, Position], parked: int = 0
 ) -> set[str]:
-    """Return the origins of session writes that ``node`` does not provably have.
+    """Return the origins of the session's writes that ``node`` may be missing.
 
-    ``parked``: the number of entries that it has received but not applied. Its positions are already past those, so
-    while there are any, no other origin's write is certain. Writes under a dead incarnation always count as missing.
+    ``parked``: how many entries the node has received but not applied. Its positions include those entries, so while
+    any are parked, writes from all other origins count as missing. So do writes under a dead incarnation.
     """
     missing = set(session.dead)
     for origin, (wanted_incarnation, wanted) in session.writes.items():

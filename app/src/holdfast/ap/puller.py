@@ -26,7 +26,7 @@ from .collector import prepare_merge
 from .counters import Counters
 from .positions import Next, Position, between, next_action, raw_position
 
-#: How often an idle origin's position is written, so that the staleness of its data stays known.
+#: How often the replication position of an idle origin is refreshed, so that the reported staleness stays accurate.
 BEAT_MS = 500
 #: The slowest assumed rate of a node's clock, relative to this process's clock. chrony slews by at most 1/12.
 MIN_CLOCK_RATE = 0.9
@@ -99,12 +99,12 @@ class Puller:
         self._nodes, self._counters, self._audit = nodes, counters, audit
         self._prefetch: _PendingPull | None = None
         self._search_at = 0.0  # the earliest monotonic time for the next _search_for_deletes
-        self._mark = 0  # the local node's mark at the start of the full merge (ap/collect.py)
+        self._mark = 0  # the local node's collection mark (ap/collect.py) when the full merge started
         #: The local state after the last round, cached so that not every round has to read it again.
         self._cached: _Local | None = None
         self._beat_at = 0.0  # the monotonic time at which an idle origin's position is next written
-        #: After a round that found nothing new: (sequence number, monotonic time). The next round can wait until the
-        #: origin has a later entry or that time is reached.
+        #: Set to (sequence number, monotonic time) by a round that found nothing new. The next round can wait until the
+        #: origin's outbox passes that sequence number, or until that time.
         self.idle: tuple[int, float] | None = None
 
     def step(self, held: threading.Event) -> bool:
@@ -129,7 +129,7 @@ class Puller:
                 try:
                     local = _local(local.guard, self._apply(local.guard, raw, position, []), str(position))
                 except Skip:
-                    if self._beat_at:  # the cached guard or cursor may be stale
+                    if self._beat_at:  # retry at once: the cached guard or cursor may have been stale
                         return True
                     raise
                 self._beat_at = next_beat
@@ -149,9 +149,9 @@ class Puller:
         return last < pulled.head
 
     def _search_for_deletes(self, search: Callable[[], object]) -> None:
-        """Run ``search``, which offers a full node the rest of the backlog, for at most a tenth of the time.
+        """Run ``search`` to apply the deletes in the backlog while the local node is out of memory.
 
-        Deletes that would free memory may be queued behind values that do not fit.
+        Deletes may be queued behind values that do not fit. Searches are throttled to 10% of wall-clock time.
         """
         started = time.monotonic()
         if started >= self._search_at:
@@ -203,14 +203,16 @@ class Puller:
         return _PendingPull(after, asked_ms, replies)
 
     def _replay(self, guard: Guard, expected: str, position: Position, batch: bytes) -> int:
-        """Apply a batch as it was pulled. Returns the local node's clock in ms."""
+        """Apply a pulled batch and move the cursor to ``position``. Returns the local node's clock in ms."""
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
         args = [*guard.expectation(*ADMITTED), self.origin, expected, str(position), self._drift, batch]
         return self._record_result(self._call(self._local, scripts.AP_REPLAY, keys, args))
 
     def _apply(self, guard: Guard, expected: str, position: Position | None, page: Sequence[int | bytes]) -> int:
-        """Move the cursor to ``position`` or, if that is None, apply a ``page`` of a full merge (number of entries,
-        packed entries). Returns the local node's clock in ms."""
+        """Move the cursor to ``position``, or apply ``page`` if ``position`` is None. Returns the node's clock in ms.
+
+        ``page`` is one page of a full merge: (number of entries, packed entries).
+        """
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
         args: list[Any] = [
             *guard.expectation(*ADMITTED),
@@ -239,7 +241,7 @@ class Puller:
         return int(now)
 
     def _full_merge(self, local: _Local, raw: str, pulled: _Pulled, held: threading.Event) -> None:
-        """Merge all of the origin's entries, including parked ones, then resume from the head read before the merge."""
+        """Merge all of the origin's entries, even parked ones, then set the cursor to its pre-merge outbox head."""
         event(LOG, 30 if raw else 20, "FULL_MERGE_STARTED", origin=self.origin, cursor=raw, head=pulled.head)
         self._mark, too_old = prepare_merge(self._call, self._local, self.origin)
         if too_old:

@@ -59,7 +59,7 @@ class Records:
         self.ttl_sec, self.ttl_ms = ttl_sec, ttl_sec * 1000
 
     def resolve(self, identity: str, node: str, flat: list[bytes], now_ms: int, deadline: float) -> Record | None:
-        """Return the record: parsed from ``flat`` if ``node`` is its home node, and otherwise fetched."""
+        """Return the session record. Parse it from ``node``'s reply ``flat`` if stored there, or else fetch it."""
         if home_of(identity) != node:
             return self.fetch(identity, deadline)
         session = from_record(flat, now_ms)

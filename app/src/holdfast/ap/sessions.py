@@ -23,7 +23,7 @@ from ..versions import ZERO
 
 MAX_TOKEN = 2048
 COOKIE = "HOLDFAST_SESSION"
-#: A placeholder in ``dead`` for a session whose record was lost, so that its writes are unknown.
+#: A placeholder origin in ``Session.dead``. It means that the session's record was lost and its writes are unknown.
 UNKNOWN = "?"
 _compact = json.JSONEncoder(separators=(",", ":")).encode
 
@@ -32,8 +32,8 @@ _compact = json.JSONEncoder(separators=(",", ":")).encode
 class Session:
     """The client's last write on each origin: node -> (incarnation, sequence).
 
-    ``dead``: origins where it wrote under an incarnation that has since ended. Those writes can no longer be tracked,
-    so they always count as missing. ``hlc``: the highest HLC of its writes.
+    ``dead``: origins where the client wrote under an incarnation that has since ended. Those writes can no longer be
+    tracked, so they always count as missing. ``hlc``: the highest HLC of its writes.
     """
 
     writes: Mapping[str, tuple[str, int]] = field(default_factory=dict)

@@ -35,10 +35,10 @@ from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of
 from .contract import Condition, Floored, NotDone, Prepare, Register, Reply
 from .registers import EMPTY, Decision, Operation, Send, Verdict
 
-#: A lineage holds at most LINEAGE versions, only one of them older than LINEAGE_MS (longer than any request runs).
-#: Truncation is safe: it can only turn a definite outcome into an unknown one.
+#: A register's lineage (its recent versions) has at most LINEAGE entries, and at most one older than LINEAGE_MS, which
+#: no request outlasts. Truncating a lineage is safe: it can only turn a definite outcome into an unknown one.
 LINEAGE, LINEAGE_MS = 16, 5000
-#: How far the timestamp of a seal (see cp/collect.py) may be behind the nodes' clocks.
+#: How far a ballot's timestamp may trail the nodes' clocks when it seals an expired key for collection (cp/collect.py).
 SEAL_SKEW_MS = 60_000
 
 
@@ -59,14 +59,14 @@ class Change:
 class Proposal:
     """One request across all its rounds: a conditional write, or a plain read or write of a contended key.
 
-    ``change`` is None for a read. If ``promise`` is set, it is the promise of an unfinished ballot, and the request
-    skips the initial read and starts with a higher ballot. With ``seal``, ``promise`` is instead a tag that every node
-    holds, and the first ballot seals that register (cp/collect.py).
+    ``change``: None for a read.
+    ``promise``: an unfinished ballot's tag, if known. The request then skips its first read and starts a higher ballot.
+    ``seal``: the first ballot seals the register (cp/collect.py). ``promise`` is then the tag that every node holds.
     """
 
     def __init__(self, change: Change | None, promise: str = NO_TAG, seal: bool = False) -> None:
         self.change, self.promise, self.seal = change, promise, seal
-        #: Maps the tag of each store that carried this change to the register to report if that store was applied.
+        #: The stores sent for this request: tag -> the register to return if that store turns out to have been applied.
         self.sent: dict[str, Register] = {}
         #: If set, the request gets its own rounds instead of being batched.
         self.alone = bool(promise)
@@ -87,7 +87,7 @@ class Proposal:
         return None
 
     def on_read(self, register: Register, epoch: int) -> Decision | None:
-        """The outcome that a completed read proves. None if the request needs a ballot."""
+        """Decide the request from the ``register`` that a read returned. Return None if it needs a ballot."""
         if self.change is None:
             return Decision(Verdict.SUCCESS, register, ())
         if self.sent and (earlier := self.earlier_outcome(parse(register.kind).lineage or (register.tag,), epoch)):
@@ -144,7 +144,7 @@ class Ballot(Operation):
     def _after_query(self) -> Send | None:
         if self._expected and not self._may_seal():
             return self._block(NO_TAG)
-        # The ballot is high enough, but another thread's tag is above the first member's.
+        # Every request's version must exceed the stored tag and the floor. Retry if the lowest one does not.
         if max(self._largest().tag, self._floor) > self._tags[0]:
             return self._block(NO_TAG)
         stored = self._kept()

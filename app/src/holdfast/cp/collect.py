@@ -160,7 +160,7 @@ def expire(
 ) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], dict[str, Proposal]]:
     """Return the proposals that expire or seal the keys in ``rows``.
 
-    ``rows`` has the (key, tag) of one node's expired values, and of unsealed tombstones left by expiry.
+    ``rows``: (key, tag) of each expired key on one node, whether it is still a value or already an unsealed tombstone.
     """
     replies = yield [(n, Hold(g, "", tuple(k for k, _ in rows))) for n, g in members.items()]
     held = [reply.registers for reply in replies if isinstance(reply, Held)]
@@ -179,7 +179,7 @@ def expire(
 def _ready(
     rows: tuple[tuple[str, str], ...], members: dict[str, Guard], enough: int
 ) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], tuple[tuple[str, str], ...]]:
-    """A check without locks that returns the collectable rows. Also sends tombstones to nodes that missed them."""
+    """Return the rows that look collectable, without locking. Also send tombstones to nodes that missed them."""
     keys = tuple(k for k, _ in rows)
     replies = yield [(n, Hold(g, "", keys)) for n, g in members.items()]
     held = {n: t.registers for n, t in zip(members, replies, strict=True) if isinstance(t, Held)}

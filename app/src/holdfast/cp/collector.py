@@ -95,8 +95,7 @@ class TombstoneCollector:
         members = self._nodes.guards.voters()
         while self._held.is_set() and not self._stop.is_set():
             before, members = members, self._nodes.guards.voters()
-            # Discard pending rows if a guard changed: the horizon that selected them is valid for one region epoch
-            # only.
+            # Discard pending rows if a guard changed: their collection horizon is valid for only one region epoch.
             rows = rows if members == before else ()
             if self._local not in members or self._nodes.guards.unsettled_epoch():
                 return

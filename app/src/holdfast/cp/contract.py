@@ -34,10 +34,10 @@ class Condition:
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """Fetch the register or, without ``want_value``, only the maximum of its tag, its promise and the floor.
+    """Read a key's register.
 
-    ``bare``: fetch the register's own tag instead. This is for comparing contents; writers need the maximum. ``clock``:
-    include the node's clock, for a write with a TTL.
+    Without ``want_value``, return only a tag: the maximum of the register's tag, its promise and the floor, which a
+    writer must exceed. ``bare``: return the register's own tag instead. ``clock``: add the node's clock, for a TTL.
     """
 
     want_value: bool
@@ -86,7 +86,7 @@ class Reply:
     """A voter's reply. Its guard was checked atomically with the request, and the reported state is on disk.
 
     ``promise``: the largest ballot seen for the key; a query may omit one that is not above the tag.
-    ``floor``: set after a store if the node holds a larger tag. It stands in for promises that were collected.
+    ``floor``: an upper bound on garbage-collected promises. Set after a store if the node holds a larger tag.
     ``clock_ms``: set after a query if it was requested or the value has a TTL; otherwise it may be 0.
     """
 
@@ -161,7 +161,7 @@ class Storage(Protocol):
     """What a majority register needs of its storage.
 
     ``send`` never blocks on the network. Each node's reply is received once, from any thread, at the latest shortly
-    after the deadline; one that is not wanted may be dropped.
+    after the deadline; a reply may be dropped if ``Receiver.wants`` returns False.
     """
 
     def send(self, to: tuple[str, ...], request: Request, receiver: Receiver, phase: int) -> None: ...

@@ -22,10 +22,10 @@ from ..versions import NO_TAG, epoch_of, next_tag, sealed
 from .ballot import Ballot, Proposal
 from .registers import EMPTY, Decision, Operation, Read, Verdict
 
-#: The minimum number of rereads before a blocked worker starts its own ballot: REREADS if the same promise keeps
-#: blocking it (that proposer may have crashed), REREADS_IN_ALL if different promises do.
+#: How many rereads a blocked worker makes, at least, before it starts its own ballot. REREADS applies if one promise
+#: keeps blocking it (its proposer may have crashed), and REREADS_IN_ALL if successive promises do.
 REREADS, REREADS_IN_ALL = 3, 8
-#: The longest pause, as a multiple of a read's duration.
+#: The longest backoff between rounds, as a multiple of a read's duration.
 BACKOFF = 7
 #: The time needed for one more read and a ballot, as a multiple of a read's duration.
 REREAD_AND_BALLOT = 3
@@ -38,8 +38,8 @@ class Proposer:
     The caller loops: ``pause``, ``open_round``, run the operation from ``begin``, ``conclude``. It may append requests
     to ``queue`` at any time, and removes each once it has a result.
 
-    ``patience`` is the minimum time to wait before pre-empting another worker's promise, doubled for a series of
-    promises. Counting rereads is not enough, because reads do not show how long a ballot's fsyncs take.
+    ``patience``: the minimum seconds to wait before pre-empting another worker's ballot, doubled if successive ballots
+    block this worker. Counting rereads is not enough, because reads do not show how long a ballot's fsyncs take.
     """
 
     def __init__(self, patience: float = 0.0) -> None:
@@ -52,7 +52,7 @@ class Proposer:
         self._last, self._epoch = _QUEUED, 0
         self._reading = True
         self._ballot: Ballot | None = None
-        #: Consecutive rounds blocked by the same promise (stalls) or by any (conflicts), and when each streak started.
+        #: ``_conflicts`` counts consecutive blocked rounds, and ``_stalls`` those blocked by the same promise.
         self._stalls = self._conflicts = 0
         self._stalled_at = self._blocked_at = 0.0
 
@@ -99,11 +99,11 @@ class Proposer:
     def _above(self, epoch: int) -> str:
         """Return the tag that the next ballot must exceed.
 
-        This covers every store that the members have sent. Otherwise a delayed store could be applied after the ballot,
-        and its write would take effect twice.
+        It is at least the tag of every store that the round's requests have sent. Otherwise a delayed store could be
+        applied after the ballot, and its write would take effect twice.
         """
         known = (self._top, *(tag for member in self.members for tag in member.sent))
-        # Without voters the epoch is 0, and nothing is sent.
+        # Ignore tags above ``epoch``. It is 0 while no node votes, but no ballot is sent then.
         return max((tag for tag in known if epoch_of(tag) <= epoch), default=NO_TAG)
 
     def conclude(self, decision: Decision, now: float = 0.0) -> None:
@@ -133,8 +133,8 @@ class Proposer:
             self._reading = all(member.result for member in members)
         else:
             self._reading = True
-            # Retry the members separately, so that one with an early deadline, or with a value that does not fit on a
-            # full node, does not fail the others.
+            # Retry the requests separately, so that one failure (an early deadline, or a value too large for a full
+            # node) does not fail the whole batch.
             for member in members:
                 member.alone = True
             if len(members) == 1:

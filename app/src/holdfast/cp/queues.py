@@ -82,7 +82,7 @@ class KeyQueues:
         return state.deadlines[proposal] - self._closing_sec - time.monotonic()
 
     def _follow(self, state: _Key, proposal: Proposal) -> None:
-        """Wait until a round with this request ends, it is first in the queue, or its time is up."""
+        """Wait until ``proposal`` has been through a round, reaches the front of the queue, or times out."""
         with self._lock:
             if proposal.result or state.proposer.queue[0] is proposal:
                 return

@@ -51,7 +51,7 @@ EMPTY = Register(NO_TAG, VALUE, None)
 TAGS, CLOCKS, VALUES = Query(want_value=False), Query(want_value=False, clock=True), Query(want_value=True)
 _OVERTAKEN = NotDone("floor: the key was written again, and may have been collected in between", False)
 _TAG_OF = attrgetter("tag")
-#: Limits per read on vouching rounds, and on restarts after the key was rewritten or collected.
+#: Limits per read: retries of a write-back that a node refused as below its floor, and restarts of the whole read.
 VOUCHES, RESTARTS = 10, 5
 
 
@@ -248,8 +248,8 @@ class Write(Operation):
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
-        # A lineage (cp/ballot.py) of just this tag is redundant. Store it with an expiring value anyway, so that the
-        # tombstone that replaces the value needs no extra memory.
+        # Give an expiring value a lineage (cp/ballot.py) of just its own tag. This only reserves space, so that the
+        # tombstone that later replaces the value needs no extra memory.
         kind = str(Kind(self._kind, self._expiry(self._ttl_ms), (tag,))) if self._ttl_ms else self._kind
         return self._begin_store(Register(tag, kind, self._value), self._nodes, ())
 
@@ -329,8 +329,8 @@ class Read(Operation):
         if not self._copying:
             if self._promise > target.tag:
                 return self._block(self._promise)
-            # Leave the decision on expiry to a ballot, which gets a majority's clocks. Here, nodes that lack the value
-            # may not have sent theirs.
+            # The value looks expired, but nodes that lack it may not have sent their clocks. Let a ballot decide,
+            # because it reads the clocks of a majority.
             if self._clocks and parse(target.kind).expired(min(self._clocks)):
                 return self._block(NO_TAG)
         holders = tuple(n for n, r in self._replies.items() if r.tag == target.tag)
@@ -344,7 +344,7 @@ class Read(Operation):
         return send
 
     def _vouch(self, stores: list[tuple[str, Request]]) -> Send | None:
-        """Send ``stores``. If more nodes have refused the write-back, ask the value's holders to vouch for it."""
+        """Send ``stores``. If a node's floor refused the write-back, also ask the holders to confirm the tag."""
         asks: list[tuple[str, Request]] = []
         if self._floored and self._rounds == VOUCHES:
             self._give_up(self._floored)

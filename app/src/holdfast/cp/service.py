@@ -42,8 +42,8 @@ from .storage import UNINDEXED, RedisRegisters
 ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
 #: How many times a write's store is repeated when guards change during it.
 CONFIRMS = 3
-#: No new ballot or read starts in this final fraction of the timeout. One cut off by the deadline would drop the
-#: connections to healthy nodes.
+#: No new ballot or read starts in this final fraction of the timeout, because an operation that hits the deadline drops
+#: the connections to healthy nodes.
 CLOSING_SHARE = 0.2
 
 
@@ -61,7 +61,7 @@ class CpService:
         self._timeout = timeout_sec
         self._writers = WriterIds(secrets.token_hex(8))
         self._queues = KeyQueues(timeout_sec * CLOSING_SHARE)
-        #: Creates what a request waits on. None means a ``queue.SimpleQueue``; the server has a cheaper one.
+        #: A factory for the queue on which a request awaits its decision. The server sets one cheaper than SimpleQueue.
         self.mailbox: Callable[[], Any] | None = None
 
     def write(
@@ -271,9 +271,9 @@ class CpService:
             remaining = deadline - time.monotonic()
             if decision.verdict is not Verdict.NO_QUORUM or remaining <= 0:
                 break
-            # Retry only if guards are changing or have changed. Check ``raising`` first: if an epoch raise ends between
-            # the two checks, the version shows it. One retry is not enough, because settling after a failover changes
-            # every guard twice.
+            # Retry only if guards are changing or have changed. Check ``raising`` before ``version``, so that a change
+            # that finishes between the two checks is not missed. Several retries may be needed, because settling after
+            # a failover changes every guard twice.
             if not (book.raising(self._nodes.answering) or book.version != version):
                 break
             if attempt:
@@ -361,7 +361,7 @@ class _Run:
     def wants(self, phase: int) -> bool:
         """Whether a reply to ``phase`` can still matter.
 
-        Late replies to phase 1 never do, but a read counts late acknowledgements of stores from other phases.
+        Phase 1 replies are useless once that phase ends. Later ones are kept, because a read counts late store acks.
         """
         operation = self._operation
         return operation is not None and operation.decision is None and (phase > 1 or operation.phase == 1)

@@ -81,9 +81,9 @@ class RedisRegisters:
             self._nodes.submit(node, script_command(scripts.CP_LIST, [scripts.GUARD], args, receiver.deadline, done))
 
     def _send_to_recovering(self, node: str, key: str, request: Request, deadline: float) -> NotDone:
-        """Send stores to a node under repair, to keep it current.
+        """Handle a request to a non-voting node: always fail it, but forward a store if the node is under repair.
 
-        Its reply never counts, but it may keep the value, so the failure is not certain.
+        Forwarding keeps that node current. It may then hold the value, so the failure is reported as uncertain.
         """
         reason = f"not voting ({self._nodes.guard_state(node)})"
         guard = self._nodes.guards.healing(node)

@@ -37,8 +37,7 @@ from ..nodes.status import Status, Statuses, majority, superseded_by
 from .promotion import Promotion, check_ages, check_histories, check_horizon, check_nodes, exclude_option
 from .serving import RegionRefused
 
-#: The --to value for nodes that were each restored to their newest backup. They are merged like replicas with different
-#: lag.
+#: The --to value when each node was restored to its own newest backup, so that their restore times may differ.
 NEWEST = "newest"
 
 
@@ -117,7 +116,7 @@ def adopt_plan(
         _check_served_last(own, mark)
     beats = {n: own[n].adopted_ms if n in ours else own[n].heartbeat_ms for n in included}
     check_ages(beats, grace_sec)
-    check_horizon(own, beats)  # if a node was awaiting repair, its data is older than its backup's time
+    check_horizon(own, beats)  # a node that was awaiting repair has data older than its backup
     check_horizon(own, {n: moments.parse(own[n].restored_to) * 1000 for n in included if own[n].restored_to})
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
     wrong = [n for n in ours if n not in marked and n not in promoted]
@@ -126,8 +125,8 @@ def adopt_plan(
             f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
         )
     if not confirmed and (mark or marked):
-        # A node that is already marked recovering no longer shows when it last served. If all nodes are marked, an
-        # earlier run has already compared that epoch with the other region's.
+        # Marking a node *recovering* erases the epoch at which it last served. If all nodes are marked, an earlier run
+        # has already passed this check with that epoch, so use the new one.
         served = max((own[n].served_at for n in mark if own[n].history_before is None), default=0) if mark else epoch
         _check_peers_stood_by(peers, region, served)
     return Promotion(mark, marked, promoted, not mark and not marked)
@@ -149,10 +148,7 @@ def _check_none_is_late(own: Statuses, included: list[str], ours: Mapping[str, G
 
 
 def _check_served_last(own: Statuses, mark: Mapping[str, Guard]) -> None:
-    """Refuse nodes with stale data.
-
-    The fence raised their region epoch too, so compare the epochs from before the fence.
-    """
+    """Refuse nodes that last served at an older region epoch than the others, comparing their pre-fence epochs."""
     top = max((own[n].served_at for n in mark), default=0)
     old = [n for n in mark if own[n].served_at < top]
     if old:
@@ -166,8 +162,8 @@ def _check_served_last(own: Statuses, mark: Mapping[str, Guard]) -> None:
 def _check_peers_stood_by(peers: Statuses, region: str, served: int) -> None:
     """Refuse unless the other region provably stayed the standby while this one was fenced.
 
-    If it was promoted, our higher epoch would discard its acknowledged writes. ``served``: the epoch at which this
-    region last served.
+    If the other region was promoted, this adoption would discard its acknowledged writes. ``served``: the epoch at
+    which this region last served.
     """
     unpromoted = [n for n, s in peers.items() if _stood_by(s, region, n, served)]
     if peers and len(unpromoted) < majority(len(peers)):
@@ -213,7 +209,7 @@ def _check_epoch(own: Statuses, peers: Statuses, region: str, epoch: int) -> Non
         guard = status.guard
         if guard is None:
             continue
-        # This also matches the other region's replicas of nodes that were already adopted.
+        # Nodes that an earlier run of this adoption marked, and their replicas, may already be at ``epoch``.
         begun = guard.region == region and status.history == epoch and guard.state in (*VOTING, RECOVERING)
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and not begun):
             top, name = max((top, name), (guard.region_epoch, node))
@@ -224,8 +220,8 @@ def _check_epoch(own: Statuses, peers: Statuses, region: str, epoch: int) -> Non
 def nodes_to_check_membership(own: Statuses, without: frozenset[str]) -> Statuses:
     """Return the nodes whose recorded membership must match NODES.
 
-    A backup may date from a different membership. That is safe if the restored nodes intersect every majority of it:
-    reads query all nodes until they have settled, and so find every write from that time.
+    A node restored from a backup of another membership is exempt if the restored nodes intersect every majority of that
+    membership. No write is missed then, because reads query all nodes until they have settled.
     """
     restored = {n: s.guard for n, s in own.items() if s.restored_to and s.guard is not None and n not in without}
 

@@ -17,8 +17,8 @@ from .plan import region_plan
 
 PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE = "paused", "blocked", "refused", "failed_over", "no_witness"
 STATES = (ARMED, OFF, PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE)
-#: An agent's report is ignored once it is this old. An agent renews it every five seconds, except while it waits for
-#: the leases to expire.
+#: An agent's report is ignored once it is this old. Agents report every five seconds, except during a takeover, while
+#: they wait for the old region's leases to expire.
 REPORT_STALE_MS = 20_000
 #: The runbook lock is ignored once its heartbeat is this old. Equals the default of evidence_lock_stale_seconds.
 LOCK_STALE_SEC = 1800
@@ -87,8 +87,8 @@ def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
     """
     found = region_plan(status, other, rpo_sec - LEASE_SEC)
     nodes = list(status["nodes"].items())
-    # Look for a fence on the old primaries too, because it may not have been replicated. Skip that once our promotion
-    # has begun, because the old region then fences itself in response.
+    # Check the old primaries for a fence too, because it may not have reached the replicas. Ignore them once this
+    # region's promotion has begun, because a promotion makes the old region fence itself.
     if all(node.get("region") != status["region"] for _, node in nodes):
         nodes += status["peers"].items()
     theirs = [(n, node) for n, node in nodes if node.get("region") == other]

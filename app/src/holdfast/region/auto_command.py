@@ -38,7 +38,6 @@ def on_terminal() -> bool:
 
 
 def describe(result: dict[str, Any]) -> str:
-    """The command's result as text."""
     if "state" not in result:
         return "Nothing was changed."
     summary, reason = f"Automatic failover {_SUMMARIES[result['state']]}", result["reason"]

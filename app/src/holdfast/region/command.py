@@ -40,7 +40,7 @@ from .witness import Witness
 
 #: The minimum timeout for polling both regions.
 POLL_TIMEOUT_SEC = 2.0
-#: The timeout for a second poll if a node of this region timed out. A busy host is no reason to refuse.
+#: The timeout for polling this region again after a node timed out, so that a busy host does not cause a refusal.
 RETRY_TIMEOUT_SEC = 6.0
 #: A node rejects a guard change that arrives more than this long after the poll, by the node's clock. This keeps a
 #: command that was suspended from acting on stale state.
@@ -105,9 +105,9 @@ class RegionCommand:
         return self._finish(Exit.OK, status, membership_mismatch((s.guard for s in own.values()), self._settings.nodes))
 
     def _poll_with_observations(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
-        """Return (own nodes, peers, highest known epoch, epoch at which the app instance saw the other region active).
+        """Poll both regions, filling in the last heartbeat of disconnected replicas from the local app instance.
 
-        For replicas whose link is down, the last heartbeat comes from the running app instance.
+        Return (own nodes, peers, highest known epoch, epoch at which the app instance saw the other region active).
         """
         own, peers = self._poll()
         epochs, foreign = [s.guard.region_epoch for s in (*own.values(), *peers.values()) if s.guard is not None], 0
@@ -152,10 +152,9 @@ class RegionCommand:
     def _lift_fence(
         self, epoch: int, confirmed: bool, result: dict[str, Any], other_lost: bool = False
     ) -> tuple[Exit, dict[str, Any], str]:
-        """Lift the fence at ``epoch``.
+        """Lift the fence at ``epoch``, after cancelling any pending switchover.
 
-        ``other_lost``: the operator has declared the switchover's target region lost, so do not try to cancel the
-        switchover.
+        ``other_lost``: skip the cancellation, because the operator has declared the switchover's target region lost.
         """
         own, peers = self._poll()
         self._check_recorded(own)
@@ -345,7 +344,7 @@ class RegionCommand:
                 return self._finish(Exit.INCOMPLETE, result, f"{error}; the nodes are already marked recovering")
             if plan.mark:
                 return self._finish(Exit.INCOMPLETE, result, f"{', '.join(plan.mark)}: state changed; run this again")
-            # Turn the failover switch off, so that the promoted region needs no lease until it is armed.
+            # Switch automatic failover off on the nodes, so that the promoted region can serve without a lease.
             if self._settings.witness and not history:
                 term = lease.switch(own).term
                 if failed := [n for n, g in plan.marked.items() if not self._own.set_switch(g, True, term)]:
@@ -393,7 +392,7 @@ class RegionCommand:
         quiet: bool = False,
         history: int = 0,
     ) -> int:
-        """Change these guards and mark them as confirmed. A failure neither stops nor undoes the other changes."""
+        """Apply ``moves`` (node -> (old guard, new guard)) and confirm the nodes. One failure does not stop others."""
         failed = {}
         for node, (before, after) in moves.items():
             status = own[node]

@@ -96,10 +96,9 @@ class ActiveRegion:
 class Classification:
     """The verdict for one key.
 
-    ``old`` and ``nodes``: the old region's highest version and the nodes that have it.
-    ``there`` and ``there_node``: the same for the active region, with one node.
-    ``acknowledged``: enough old nodes have unreplicated versions that one may have been acknowledged. Always True in
-    AP.
+    ``old`` and ``nodes``: the old region's newest entry, and the nodes that have it.
+    ``there`` and ``there_node``: the active region's newest entry, and one node that has it.
+    ``acknowledged``: whether an unreplicated write may have reached a quorum of old nodes. Always True in AP mode.
     """
 
     verdict: str
@@ -117,10 +116,9 @@ class Classification:
 def classify(
     mode: str, old: Mapping[str, Entry], active: Mapping[str, Entry], serving: ActiveRegion, silent: int = 0
 ) -> Classification:
-    """Classify one key.
+    """Classify one key by comparing its entries in the two regions.
 
-    ``old`` and ``active`` hold its entry on each node that has it. ``silent`` is the number of old nodes that were not
-    read.
+    ``old`` and ``active`` map each node that has the key to its entry. ``silent``: how many old nodes were not read.
     """
     replaced = {v for held in (*old.values(), *active.values()) if held.replaced for v in held.replaced.split()}
     mine = _largest(mode, old, replaced)
@@ -252,14 +250,14 @@ def _divergence_epoch(old_nodes: Statuses, active_nodes: Statuses, epoch: int) -
         return ours, True
     if theirs:
         return min(theirs), False
-    # No node has recorded the promotion's epoch. Assume the lowest candidate: the epoch just above the old region's, or
-    # an epoch at which a node of the active region served before a fence.
+    # No node recorded the promotion's epoch, so assume the lowest possible one. The candidates are the current epoch,
+    # the old region's last epoch plus one, and the active nodes' pre-fence epochs.
     served = max((s.served_at for s in old_nodes.values()), default=epoch)
     return min(epoch, served + 1, *(s.fenced_epoch for s in active_nodes.values() if s.fenced_epoch)), False
 
 
 def _last_heartbeats(statuses: Statuses) -> dict[str, int]:
-    """Each node's last replicated heartbeat. Skips nodes on which an adoption may have overwritten it."""
+    """Return each node's last replicated heartbeat, except where a region restore may have overwritten it."""
     reliable = {n: s for n, s in statuses.items() if s.promoted_epoch or not s.history}
     return {n: s.copied_ms for n, s in reliable.items() if s.copied_ms is not None}
 

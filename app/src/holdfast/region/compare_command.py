@@ -179,7 +179,7 @@ def _with_floors_and_time(planned: Plan, peers: Reads) -> Plan:
     for node in planned.voters:
         for mode, key in ((CP, "holdfast:cp"), (AP, "holdfast:ap")):
             floors[mode].append((peers.plain(node, "HGET", key, "floor").result() or b"").decode())
-    # A string comparison is enough: only the epoch is used, and it comes first in a version.
+    # Comparing the floors as strings is enough: only their region epoch is used, and a version starts with it.
     serving = replace(planned.serving, floors={f: max(v) for f, v in floors.items()})
     clocks = [peers.plain(node, "TIME").result() for node in planned.voters]
     serving = replace(serving, now_ms=min(int(seconds) * 1000 + int(micros) // 1000 for seconds, micros in clocks))
@@ -187,7 +187,7 @@ def _with_floors_and_time(planned: Plan, peers: Reads) -> Plan:
 
 
 def _differs(before: Any, now: Any) -> bool:
-    """Whether the guard now describes different data. Fencing and confirming do not count."""
+    """Whether two readings of a guard differ in node or incarnation, or either is missing."""
     return before is None or now is None or (before.node, before.incarnation) != (now.node, now.incarnation)
 
 

@@ -23,8 +23,7 @@ from ..settings import LEASED
 from .lease import LEASE_SEC, switch, voters
 
 NO_HEARTBEAT, NO_LEASE = "no_heartbeat", "no_lease"
-#: The most that one polling round adds to the time without a heartbeat. A longer gap between rounds means that the
-#: agent itself was stalled.
+#: One polling round counts as at most this many seconds of silence: a longer gap means that the agent itself stalled.
 MAX_STEP_SEC = 2.0
 #: After this long without a replicated heartbeat, the agent also polls the active region's nodes.
 SUSPECT_SEC = 2.0
@@ -77,8 +76,7 @@ class Detector:
     def loss(self, own: Statuses, peers: Statuses) -> Loss | None:
         if self._silent_sec >= self._detection_sec and not _has_quorum(peers, self._region):
             return Loss(NO_HEARTBEAT, self._silent_sec)
-        # Read each no-lease report from the primary. Its replica may lag, so use that only if the primary is
-        # unreachable.
+        # Prefer each primary's no-lease report. Fall back to its replica, which may lag, if the primary is unreachable.
         nodes = {n: peers[n] if peers[n].reachable else replica for n, replica in own.items()}
         seconds = _of_majority([_reported_sec(node) for node in nodes.values()])
         return Loss(NO_LEASE, seconds) if seconds >= self._detection_sec and not switch(nodes).off else None
@@ -107,10 +105,10 @@ def _of_majority(seconds: Collection[float]) -> float:
 
 
 def unreported_lease(witness: Clients, replicas: Collection[Clients]) -> bool:
-    """Whether a worker may hold a lease despite the no-lease report, which workers of release 76714929 never delete.
+    """Whether a worker of release 76714929 may hold a lease. Such workers never clear the no-lease report.
 
-    Such workers appear as clients of the servers that grant leases: their last command is HGET on the witness, and
-    HMGET on a replica. The polls of later releases end with another command (nodes/poll.py).
+    They are recognized in CLIENT LIST by their last command: HGET on the witness, or HMGET on a replica. Workers of
+    later releases end their polls with another command (nodes/poll.py).
     """
 
     def polled(clients: Clients, command: str) -> bool:

@@ -1,7 +1,7 @@
 """Reads and writes keys through the edge, for `holdfast region replay` and `holdfast backup compare-keys`.
 
-It uses /v1/kv, with a condition on CP writes. After a rollback the service may lack that route, and on data format 1
-it refuses conditions; the first such answer switches to /read and /write, or to unconditional writes.
+It uses /v1/kv, and makes CP writes conditional. It falls back to /read and /write if the service was rolled back to a
+release without /v1/kv, and to unconditional writes if the service is on data format 1.
 """
 
 from __future__ import annotations

@@ -22,8 +22,8 @@ PAUSE_SEC = 0.05
 class FenceResult:
     """The result of fencing.
 
-    ``nodes``: each node's final state. ``fenced``: the fenced nodes. ``left``: the others, or empty if a majority is
-    fenced and no attempt failed.
+    ``nodes``: each node's final state. ``fenced``: the fenced nodes. ``left``: the nodes that are not fenced. It is
+    empty on success, which means that a majority is fenced and no attempt failed.
     """
 
     nodes: dict[str, str]

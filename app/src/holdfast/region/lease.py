@@ -37,7 +37,7 @@ from .serving import RegionRefused
 LEASE_SEC = 6.0
 WAIT_SEC = 7.0
 OFF, ARMED, CLAIMED = "off", "armed", "claimed"
-#: Who made a claim. Only an AGENT claim pages the on-call engineer, and agents ignore OPERATOR claims.
+#: Who claimed the witness. Only an AGENT claim pages the on-call engineer, and agents ignore OPERATOR claims.
 AGENT, DRILL, OPERATOR = "agent", "drill", "operator"
 NO_WITNESS = "the witness is unreachable"
 RESET = "the witness is blank, or older than the nodes' record of it. Reset it with `holdfast region auto off`"
@@ -51,18 +51,12 @@ class Lease:
         self.until = float("-inf")
 
     def renew(self, sent: float) -> None:
-        """Extend the lease from the time the granting read was ``sent``.
-
-        If two threads race, either result is valid.
-        """
+        """Extend the lease to LEASE_SEC after the granting read was ``sent``. Racing calls are safe without a lock."""
         self.until = max(self.until, sent + LEASE_SEC)
 
 
 def replicas_grant(peers: Statuses) -> bool:
-    """Whether a majority of the peers are replicas.
-
-    A promotion detaches a majority, so it would include one of them.
-    """
+    """Whether the other region grants a lease: a majority of its nodes are replicas, so it has not been promoted."""
     return sum(s.reachable and s.role == "replica" for s in peers.values()) >= majority(len(peers))
 
 
@@ -84,13 +78,12 @@ class Record:
 
 
 class Step(Enum):
-    #: The result is the Statuses of this region's nodes, or of the other region's.
+    #: Poll this region's nodes, or the other region's. The result is their Statuses.
     POLL_OWN = auto()
     POLL_PEERS = auto()
     #: The result is a Record, or None if the witness did not answer.
     READ_WITNESS = auto()
-    #: These act on this host's nodes. SAVE_ROLE records on disk that they start as primaries, and DETACH stops their
-    #: replication.
+    #: SAVE_ROLE records on disk that this host's nodes start as primaries. DETACH stops their replication.
     SAVE_ROLE = auto()
     DETACH = auto()
 
@@ -105,7 +98,7 @@ class Swap:
 
 @dataclass(frozen=True, slots=True)
 class SetSwitch:
-    """Set a node's switch, if the node still has this guard and no later term. The result is True on success."""
+    """Set a node's failover switch, unless its guard changed or it has a later term. The result is True on success."""
 
     guard: Guard
     off: bool
@@ -175,9 +168,9 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
         yield from _check_standby(region, epoch, confirmed)
     else:
         if is_reset(record, own) or record.region != region:
-            # A takeover may be under way. It continues only if it still sees its claim after detaching the replicas. So
-            # erase the claim, and then check that they are not detached. The check before erasing only avoids
-            # destroying a legitimate claim.
+            # A takeover may be under way. It detaches the replicas and then rereads its claim, so do the reverse: erase
+            # the claim, then check that the replicas are still attached. The first check only avoids erasing a
+            # legitimate claim.
             yield from _check_standby(region, epoch, confirmed)
             erased = Record(OFF, "", term, record.epoch)
             yield from _must(Swap(record, erased))
@@ -194,10 +187,10 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
 
 
 def spread(region: str, own: Statuses, record: Record) -> Steps[None]:
-    """Copy the failover switch to a repaired or new node.
+    """Copy the region's failover switch to repaired or new nodes.
 
-    The node's replica can take over only if the switch is on, and the node's zone can serve alone only if it is off.
-    Read ``record`` after ``own``: equal terms then prove that no later ``arm`` had started when ``own`` was read.
+    When armed, a node's replica needs the setting to take over. When off, the node's zone needs it to serve alone. Read
+    ``record`` after ``own``: equal terms then prove that no later ``arm`` had started when ``own`` was read.
     """
     off = record.state == OFF
     if record.region == region and record.state != CLAIMED and switch(own) == Switch(record.term, off):
@@ -282,7 +275,7 @@ def await_expiry(claimed: Record, without: Collection[str] = ()) -> Steps[Status
     detached = {n: s for n, s in own.items() if n not in without}
     if len(detached) < majority(len(own)) or not all(s.primary for s in detached.values()):
         return {}
-    # The witness must be read after the nodes: see ``disarm``.
+    # Read the witness after the nodes: a concurrent ``disarm`` then either sees them detached or stops us here.
     if not _is_claim((yield Step.READ_WITNESS), claimed):
         raise RegionRefused("the witness is unreachable or no longer holds this region's claim")
     yield Sleep(WAIT_SEC)

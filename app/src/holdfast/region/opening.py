@@ -59,14 +59,14 @@ class History:
 def history(region: str, nodes: Statuses) -> History:
     begun = opening_begun(region, nodes)
     voted = {n: g for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None and _had_vote(s, g)}
-    # If an interrupted opening has already unfenced a node, use its epoch from before the fence: its data is no newer
-    # than that of the other nodes.
+    # The epoch at which each node last served. For nodes that an interrupted opening has unfenced, use the pre-fence
+    # epoch, because their data is no newer than the other nodes'.
     served = {
         n: nodes[n].fenced_epoch or begun if g.region_epoch == begun else nodes[n].served_at for n, g in voted.items()
     }
     pairs = Counter((served[n], g.membership_epoch) for n, g in voted.items())
-    # Among nodes at the highest region epoch, pick the most common membership epoch. They may be split between two
-    # while it is being raised.
+    # Among nodes at the highest region epoch, pick the most common membership epoch. The nodes can disagree while the
+    # membership epoch is being raised.
     last = max(pairs, key=lambda pair: (pair[0], pairs[pair], pair[1]), default=(0, 0))
     guards = {n: g for n, g in voted.items() if (served[n], g.membership_epoch) == last}
     beats = [beat for n in guards if (beat := nodes[n].heartbeat_ms)]
@@ -93,7 +93,7 @@ def opening_begun(region: str, nodes: Statuses) -> int:
     guards = [(s, g) for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None]
     top = max((g.region_epoch for _, g in guards), default=0)
     at_top = [(s, g) for s, g in guards if g.region_epoch == top]
-    # Ignore a self-fence after a split brain, which is at the same epoch at which the region served.
+    # Count only fences that raised the epoch. A region that fences itself after a split brain keeps its epoch.
     still_fenced = any(g.state == FENCED and (s.fenced_epoch or top) < top for s, g in at_top)
     return top if still_fenced and any(g.state in VOTING for _, g in at_top) else 0
 

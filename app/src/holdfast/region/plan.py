@@ -19,8 +19,8 @@ from .serving import RegionRefused
 
 # Added to the replicas' epoch if the other region is unreachable, because it may have been fenced and reopened since.
 UNREACHABLE_EPOCH_MARGIN = 10
-# Preflight lets a replica fall behind the newest one by only this fraction of the tombstone grace, because the replica
-# of a dead primary falls further behind while the operator reads the plan.
+# The fraction of the tombstone grace period by which preflight lets a replica trail the newest one. It leaves a margin
+# because the replica of a dead primary falls further behind while the operator reads the plan.
 GRACE_SHARE = 0.95
 # Added to a suggested accept_data_loss, since the lag keeps growing until the runbook is run again.
 RETRY_SECONDS = 300
@@ -91,9 +91,9 @@ def _next_epoch(status: dict[str, Any], other: str) -> int:
 
 
 def _is_unsettled(ours: list[dict[str, Any]], epoch: int) -> bool:
-    """Whether nodes are promoted but none is a member yet, so that the promotion can still be repeated.
+    """Whether a promotion to ``epoch`` can still be rerun: some nodes are *promoted*, but none is a *member* yet.
 
-    The promotion may have missed a node, or may not yet have settled without that node. Restores do not count, because
+    A rerun can include a node that the promotion missed, or settle without it. Region restores do not count, because
     runbooks/restore_region.yml resumes those.
     """
     latest = [node for node in ours if node.get("region_epoch") == epoch and node.get("history") != epoch]
@@ -132,7 +132,7 @@ def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
 
 
 def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]) -> None:
-    """Raises what `holdfast region promote` would raise once the replicas are detached."""
+    """Dry-run `holdfast region promote` as if the replicas were already detached. Raises RegionRefused."""
     own, peers = (
         {name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers")
     )

@@ -60,7 +60,7 @@ def promote_plan(
     _check_replicas(own, replicated, included, ours, region, epoch)
     check_histories(own, included, replicated)
     _check_restore_times({n: own[n].restored_to for n in included if n not in promoted})
-    # Use copied_ms only on marked nodes. On the others, it is a replicated leftover of an earlier promotion.
+    # Trust copied_ms only on nodes that this promotion has marked. Elsewhere it dates from an earlier promotion.
     beats = {n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in included}
     check_ages(beats, grace_sec)
     check_horizon(own, beats)
@@ -115,8 +115,8 @@ def _check_replicas(
     if len(sources) > 1:
         raise RegionRefused(f"the nodes are replicas of different regions ({', '.join(sorted(sources))})")
     for node, guard in replicated.items():
-        # The promotion may reuse a fence's epoch, because nothing was written at it. The exception is a region that
-        # fenced itself at the epoch at which it served.
+        # The promotion may reuse a fence's epoch if nothing was written at that epoch. A region that fenced itself
+        # without raising its epoch may have written at it.
         written = guard.state != FENCED or (own[node].fenced_epoch or 0) >= epoch
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and written):
             raise RegionRefused(
@@ -164,7 +164,7 @@ def _check_restore_times(restored_to: Mapping[str, str]) -> None:
 
 
 def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
-    """Refuse a replica that may lack a tombstone that another has collected: settling would resurrect the value.
+    """Refuse a replica that trails the newest by more than the tombstone grace: it could resurrect deleted keys.
 
     ``beats``: each node's last replicated heartbeat in ms. A node without one passes.
     """
@@ -186,8 +186,8 @@ def check_horizon(own: Statuses, times_ms: Mapping[str, int | None]) -> None:
     lags passes, because the collection horizon waits for it.
     """
     known = {n: ms for n, ms in times_ms.items() if ms}
-    # Ignore the horizon of a node whose own time is before that horizon: its heartbeat had stopped, as it does in a
-    # region without a standby.
+    # Ignore a node's horizon if it is later than the node's entry in ``times_ms``. That means that heartbeats had
+    # stopped, as they do in a region without a standby.
     horizon = max((own[n].horizon_ms for n, ms in known.items() if own[n].horizon_ms <= ms), default=0)
     if old := [n for n, ms in known.items() if ms < horizon]:
         raise UnfitNodes(

@@ -1,6 +1,6 @@
 """Scans all keys of several nodes page by page, for `holdfast compare` and `holdfast region compare`.
 
-Nodes nearly always agree, so each is sent the SHA-1 of a page's versions and returns its own only if they differ.
+Nodes nearly always agree, so each is sent the SHA-1 of a page's versions, and returns its versions only on a mismatch.
 Memory use is bounded: a page has a thousand keys without values, and at most ``MAX_PAGES_IN_FLIGHT`` pages are pending.
 The scan only reads, and works regardless of the guards.
 """
@@ -111,7 +111,7 @@ class Reads:
 class Page:
     """A page of one node's keys, with the pending lookups of those keys on other nodes.
 
-    ``flat``: key, version, kind, replaced, and so on for each key. ``own``: lookups in this region. ``peers``: lookups
+    ``flat``: four items per key (key, version, kind, replaced). ``own``: lookups in this region. ``peers``: lookups
     in the other region, for `holdfast region compare`.
     """
 
@@ -126,7 +126,7 @@ class Walk:
     """A scan of the union of the nodes' keys. Each node contributes only the keys that no earlier node has.
 
     ``unread``: node -> why it was not read completely. ``rest_sec``: the pause after each page, for nodes under live
-    traffic. It also shrinks pages to the size that the divergence check uses.
+    traffic. Setting it also shrinks pages to the size that the divergence check uses.
     """
 
     def __init__(self, reads: Reads, nodes: Iterable[str], unread: Mapping[str, str], rest_sec: float = 0) -> None:
@@ -202,7 +202,7 @@ class Walk:
 
 
 def prefetch(started: Iterable[T]) -> Iterator[T]:
-    """Yield the items in order, while keeping up to ``MAX_PAGES_IN_FLIGHT`` of them started."""
+    """Yield the items in order, reading up to ``MAX_PAGES_IN_FLIGHT`` ahead so that their requests overlap."""
     in_flight: deque[T] = deque()
     for item in started:
         in_flight.append(item)

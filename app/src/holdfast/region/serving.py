@@ -156,12 +156,12 @@ def check_above(peers: Statuses, region: str, epoch: int) -> None:
 
 
 def _served_last(own: Statuses, nodes: Iterable[str]) -> int:
-    """The region epoch before the fence, or 0 if unknown."""
+    """Return the highest region epoch that ``nodes`` had before they were fenced, or 0 if unknown."""
     return max((own[n].fenced_epoch or 0 for n in nodes if own[n].history_before is None), default=0)
 
 
 def _check_successor(own: Statuses, peers: Statuses, region: str, epoch: int, confirmed: bool) -> None:
-    """Refuse, unless ``confirmed``, if the other region served more recently. The fence's own epoch does not count."""
+    """Refuse, unless ``confirmed``, if the other region served at an epoch above this region's pre-fence epoch."""
     ours = [n for n, s in own.items() if (g := s.own_guard(region, n)) is not None and g.region_epoch == epoch]
     last, (peer_epoch, peer) = _served_last(own, ours), served_by(peers, region)
     if peer_epoch > last and not confirmed:
@@ -176,8 +176,8 @@ def _check_successor(own: Statuses, peers: Statuses, region: str, epoch: int, co
 def _unfenced_guard(status: Status, fenced: Guard, top: int) -> Guard:
     """Return the guard with its state from before the fence, so that a recovering node does not become a member.
 
-    A node that was down while the others advanced to ``top`` gets its old epoch back and does not vote. Repair then
-    requires a wipe instead of merging its data.
+    ``top`` is the region's highest pre-fence epoch. A node that was below it gets its old epoch back and does not vote.
+    Repair then requires a wipe instead of merging the node's data.
     """
     if status.fenced_epoch and status.fenced_epoch < top:
         return replace(fenced, state=RECOVERING, region_epoch=status.fenced_epoch)

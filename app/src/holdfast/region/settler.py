@@ -66,8 +66,7 @@ def _align_marks(
 class BackgroundSettle:
     """A thread of `replicate` that settles the region after a promotion.
 
-    It borrows the AP tombstone collector's lease, so that only one runs per region. The lease only avoids duplicate
-    work.
+    To avoid duplicate work, it takes the AP tombstone collector's lease first. Safety does not depend on that lease.
     """
 
     def __init__(self, settings: Settings, nodes: Nodes, stop: threading.Event) -> None:

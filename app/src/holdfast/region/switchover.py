@@ -36,7 +36,7 @@ CATCH_UP_SEC = 10.0
 class Step(Enum):
     #: Pause briefly. The result is the seconds since all workers were ready.
     WAIT = auto()
-    #: The result is the Statuses of that region's nodes.
+    #: Poll the old or the new region's nodes. The result is their Statuses.
     POLL_OLD = auto()
     POLL_NEW = auto()
 
@@ -80,10 +80,10 @@ def committed(nodes: Statuses, epoch: int) -> bool:
 
 
 def _cannot_commit(old: Statuses, epoch: int, votes: tuple[str, ...]) -> bool:
-    """Whether too many nodes have one of ``votes``, or missed the offer, for a majority to commit.
+    """Whether a majority for COMMITTED is ruled out, counting nodes that recorded one of ``votes`` as against it.
 
-    A voter that reached the epoch without the offer never gets it. A wiped node does not count, because it may have
-    forgotten its vote.
+    A voter that reached ``epoch`` without an OFFERED record also counts, because it can never get one. A wiped node
+    does not count, because it may have forgotten its vote.
     """
 
     def against(node: Status) -> bool:
@@ -108,12 +108,12 @@ def pending(old: Statuses, new: Statuses, region: str) -> int:
 
 
 def revocable(old: Statuses, epoch: int) -> bool:
-    """Whether a worker may yet lift the fence at ``epoch``."""
+    """Whether the fence at ``epoch`` belongs to an uncommitted switchover, whose workers may still lift it."""
     return any(_epoch(node) == epoch for node in old.values()) and not committed(old, epoch)
 
 
 def too_late(old: Statuses, new: Statuses, region: str) -> str:
-    """Why ``cancel`` would fail; '' if it would not."""
+    """Return why a pending switchover can no longer be cancelled, or '' if it can or there is none."""
     epoch = pending(old, new, region)
     return _refusal(epoch) if epoch and not _cannot_commit(old, epoch, (OFFERED, CANCELLED)) else ""
 
@@ -211,7 +211,7 @@ class Switchover:
         return membership_mismatch((node.guard for node in new.values()), new)
 
     def _reopen(self) -> Steps[bool]:
-        """Try once to lift the fence. Return True if no node was still fenced."""
+        """Try once to cancel the switchover and unfence the old region. Return True if no node was left to unfence."""
         old, new = (yield Step.POLL_OLD), (yield Step.POLL_NEW)
         self._guards(old)
         try:

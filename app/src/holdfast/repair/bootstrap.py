@@ -27,7 +27,7 @@ from ..nodes.poll import RegionNodes
 from ..nodes.status import hidden, majority
 from ..settings import NodeSettings
 
-#: A node accepts its first *member* guard only this long after all nodes were seen blank, by its own clock.
+#: A node rejects its first *member* guard if it arrives later than this after the inspection, by the node's clock.
 STAMP_WITHIN_MS = 3000
 OK, UNREACHABLE_NODE, DATA_WITHOUT_GUARD, WRONG_NODE, OTHER_REGION = 0, 3, 4, 5, 6
 
@@ -129,10 +129,7 @@ class Bootstrap:
             self._stamp_first(report, blank)
 
     def _stamp_first(self, report: Report, blank: list[str]) -> None:
-        """Initialize a blank region.
-
-        Unreachable or blank peers are normal at the first start, and do not prevent it.
-        """
+        """Make a blank region's nodes members, unless a reachable peer has a guard or its guard cannot be read."""
         guarded, unreadable = self._inspect_peers()
         if guarded:
             report.exit_code = OTHER_REGION
@@ -185,7 +182,7 @@ class Bootstrap:
             if not report.check:
                 args = [*node.guard.expectation(node.guard.state), names]
                 [reply] = self._links.run([(name, scripts.GUARD_RECORD, [scripts.GUARD], args)], self._timeout)
-                # If this fails, an app instance (nodes/pool.py) or the next run records it.
+                # A failure is harmless: an app instance (nodes/pool.py) or the next run will record the membership.
                 node.recorded = isinstance(reply, Answer) and reply.value == [b"OK", names.encode()]
 
     def _inspect(self, name: str) -> NodeState:

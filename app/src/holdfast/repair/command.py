@@ -35,7 +35,7 @@ from .plan import (
 )
 
 PROGRESS_INTERVAL_SEC = 1.0
-#: How many possibly deleted keys (repair/doubt.py) the output lists. Its count includes all of them.
+#: How many possibly deleted keys (repair/doubt.py) to print by name. The printed count includes all of them.
 MAX_LISTED_KEYS = 20
 
 

@@ -61,7 +61,6 @@ class RepairNodes:
         return drive(steps, self._round)
 
     def ask(self, node: str, script: Script, keys: list[Any], args: list[Any]) -> Outcome:
-        """Run one script on one node."""
         [outcome] = self.ask_all([(node, script, keys, args)])
         return outcome
 

@@ -90,7 +90,7 @@ CopyStep = Page | Compare | Fetch | Merge | Promise
 
 @dataclass(frozen=True, slots=True)
 class Healed:
-    """The result of steps 1 to 3: the target's *recovering* guard, and the epoch that the sources were raised to."""
+    """A repaired node that is not yet readmitted: its *recovering* guard, and the sources' raised membership epoch."""
 
     guard: Guard
     epoch: int
@@ -106,9 +106,10 @@ def heal(
     suspects: frozenset[str] = frozenset(),
     take_floor: bool = True,
 ) -> Steps[Healed]:
-    """Run steps 1 to 3 for one node. ``fresh``: a new incarnation. ``suspects``: members to treat as not valid.
+    """Mark ``target`` as *recovering*, raise the other nodes' epoch, and copy their keys to it (steps 1 to 3).
 
-    The tests turn off ``raise_epoch`` and ``take_floor`` as negative controls.
+    ``fresh``: a new incarnation. ``suspects``: members whose data must not be trusted. The tests turn off
+    ``raise_epoch`` and ``take_floor`` as negative controls.
     """
     without = suspects | {target}
     states = yield from inspect_nodes(names)
@@ -140,7 +141,7 @@ def fill(
     history: int,
     progress: Progress,
 ) -> Steps[Guard]:
-    """Run steps 1 and 3 for a joining node. ``claimed``: the guards of ``names``, whose epoch is already raised."""
+    """Copy all keys to a joining node (steps 1 and 3). ``claimed``: the members' guards, at an already raised epoch."""
     sample = next(iter(claimed.values()))
     guard = _recovering(target, sample.region, claimed, fresh)
     yield from move(target, before, guard, history)
@@ -192,7 +193,7 @@ def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozen
 def _sync_floor(
     target: str, guard: Guard, names: tuple[str, ...], region: str, without: frozenset[str], epoch: int
 ) -> Steps[None]:
-    """Raise the target's floor to the sources', then remove its keys at or below the floor that no source has."""
+    """Give the target the sources' garbage collection floor, and drop keys up to that floor that no source has."""
     for _attempt in range(ATTEMPTS):
         states = yield from inspect_nodes(names)
         sources = {n: g for n, g in valid(states, names, region, without).items() if g.membership_epoch >= epoch}
@@ -217,7 +218,7 @@ def _sweep(target: str, guard: Guard, floor: str, sources: dict[str, Guard]) -> 
         older = yield from older_on(sources, page)
         if older is None:
             return False
-        # A source that is not behind on a key has it, so query only keys on which all sources are behind.
+        # Only keys that are older or missing on every source can be obsolete. Query those to see which are missing.
         old = [(key, tag) for key, tag in older[0].items() if tag <= floor and all(key in tags for tags in older)]
         queries = [(n, key) for key, _ in old for n in sources]
         if queries:

@@ -74,9 +74,9 @@ def heal_all(
     intact: frozenset[str] = frozenset(),
     in_doubt: Callable[[list[str]], None] = lambda _keys: None,
 ) -> Steps[dict[str, Guard]]:
-    """Run steps 1 and 2, and return the guards, which are still *recovering*.
+    """Merge all usable nodes' data into each other (steps 1 and 2), and return their guards, still *recovering*.
 
-    ``intact``: the nodes that were valid. ``in_doubt`` receives the keys that may have been deleted (repair/doubt.py).
+    ``intact``: members that lost no data. ``in_doubt`` receives the keys that may have been deleted (repair/doubt.py).
     """
     states = yield from inspect_nodes(names)
     present = usable(states, names, region)
@@ -87,8 +87,8 @@ def heal_all(
     guards = {n: Guard(RECOVERING, region, n, region_epoch, epoch, fresh(), membership) for n in present}
     for name, guard in guards.items():
         yield from move(name, states[name].guard, guard, max(states[n].history for n in present))
-    # Give every node the highest floor, but keep registers below it, because one may be a value's last copy. This can
-    # undo a collected delete, so such keys are reported.
+    # Give every node the highest garbage collection floor. Keep registers below it, because one may be a value's last
+    # copy. Keeping them can resurrect a deleted key, so such keys are reported.
     states = yield from inspect_nodes(names)
     floor = max(s.floor for s in states.values())
     replies = yield [(n, Floor(g, floor)) for n, g in guards.items()]

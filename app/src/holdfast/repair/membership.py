@@ -79,7 +79,7 @@ class Goal:
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """The result of step 1: the membership, the claimed guards, and the nodes' states before the claim."""
+    """The result of ``Change.claim``: the members, their guards at the raised epoch, and the nodes' earlier states."""
 
     members: tuple[str, ...]
     guards: dict[str, Guard]

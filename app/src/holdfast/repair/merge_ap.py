@@ -100,10 +100,10 @@ class ApMerge:
     def take_over(self, origin: str, origin_guard: Guard, progress: Callable[[int], None]) -> int:
         """Copy a removed ``origin`` into a member, and return the number of entries. Raises MergeFailed.
 
-        The replication position outlives the origin, so that reads can still prove that they have a session's writes.
+        Also store the origin's final replication position, so that sessions that wrote there keep read-your-writes.
         """
         head = int(self._call(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1])
-        if not head and origin_guard.state == RECOVERING:  # it never joined
+        if not head and origin_guard.state == RECOVERING:  # the origin never finished joining, so it has no writes
             return 0
         target_marks = self._marks(self._target)
         if self._marks(origin).before(target_marks):
@@ -141,7 +141,7 @@ class ApMerge:
         raise MergeFailed("its replication position kept changing")
 
     def _raise_mark(self, origin: str, origin_guard: Guard) -> bool:
-        """Make ``origin`` reject in-flight pages of the target's old history, by raising its mark."""
+        """Raise ``origin``'s collection mark, so that it rejects in-flight pages of the target's pre-repair data."""
         args = [*origin_guard.expectation(origin_guard.state), self._marks(origin).mark + 1, ""]
         keys = [scripts.GUARD, scripts.AP_STATE]
         return not self._call(origin, scripts.AP_COLLECT_MARK, keys, args, accepted=b"LATE")

@@ -144,7 +144,7 @@ class ParkedCommand:
             )
 
     def _entries_from(self, origin: str, nodes: dict[str, _Node]) -> dict[tuple[str, bytes], Entry]:
-        """The origin's future-dated entries from all nodes, oldest first. Its own copy of an entry takes precedence."""
+        """Gather ``origin``'s future-dated entries from all nodes, oldest first, preferring the origin's own copy."""
         found: dict[tuple[str, bytes], Entry] = {}
         for entry in self._entries(nodes, self._now(nodes)):
             if entry.version.origin == origin and (
@@ -154,7 +154,7 @@ class ParkedCommand:
         return dict(sorted(found.items()))
 
     def _rewrite(self, origin: str, guard: Guard, rows: dict[tuple[str, bytes], Entry]) -> int:
-        """Restamp ``rows``. The script runs even if there are none, because it also resets the origin's HLC."""
+        """Give ``rows`` current versions. Run the script even with no rows, because it also resets the origin's HLC."""
         waiting, keys = list(rows.values()), [scripts.GUARD, scripts.OUTBOX, scripts.AP_STATE, scripts.PARKED]
         while True:
             batch: list[Entry] = []

@@ -99,7 +99,7 @@ class Merge:
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """Raise each key's promise to that in another node's page."""
+    """Copy another node's ballot promises to this node, keeping the higher promise for each key."""
 
     guard: Guard
     promises: Packed
@@ -193,7 +193,7 @@ def inspect_nodes(names: tuple[str, ...]) -> Steps[dict[str, NodeState]]:
 
 
 def older_on(nodes: dict[str, Guard], rows: Rows) -> Steps[list[dict[str, str]] | None]:
-    """For each of ``nodes``, the keys and tags of ``rows`` that it is behind on. None: a node did not answer."""
+    """For each node, return key -> tag of the ``rows`` that are older or missing there. None if any node fails."""
     replies = yield [(n, Compare(g, rows.page)) for n, g in nodes.items()]
     older = [t.tags for t in replies if isinstance(t, Older)]
     return older if len(older) == len(replies) else None

@@ -1,8 +1,8 @@
 """Syncs every CP key to all given voters under live traffic. Pure: no I/O, no clock; driven like repair/heal.py.
 
-A differing key gets a client read that writes back to all voters. So nothing is stored that an ordinary read could not
-store, and a collected delete stays deleted. Promises (cp/ballot.py) are copied too, because a higher promise is always
-safe.
+A key that differs between voters is synced by a quorum read that writes back to all of them. This stores nothing that a
+client's read could not, so a collected delete stays deleted. Promises (cp/ballot.py) are copied too, because a higher
+promise is always safe.
 """
 
 from __future__ import annotations
