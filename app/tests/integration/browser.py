@@ -128,9 +128,9 @@ class Browser:
         while not ready():
             left = deadline - time.monotonic()
             readable, _, _ = select.select([self._out], [], [], max(left, 0))
-            assert readable, "the browser does not answer"
+            assert readable, "timed out waiting for the browser"
             data = os.read(self._out, 1 << 20)
-            assert data, f"the browser ended with {self._process.wait()}"
+            assert data, f"the browser exited with code {self._process.wait()}"
             *whole, self._buffer = (self._buffer + data).split(b"\0")
             for message in map(json.loads, whole):
                 if message.get("method") == "Page.lifecycleEvent" and message["params"]["name"] == "load":

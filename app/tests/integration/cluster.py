@@ -44,7 +44,7 @@ def service_acl() -> str:
     """The ACL rules of the user `service`, taken from the manual so that what is documented is what is tested."""
     text = ACL_PAGE.read_text(encoding="utf-8")
     match = re.search(r"^user service on .*?\n```", text, re.M | re.S)
-    assert match, "docs/settings.md must hold the ACL of the user service"
+    assert match, "docs/settings.md must contain the ACL of the user `service`"
     return " ".join(match[0].removesuffix("```").replace("\\\n", " ").split())
 
 

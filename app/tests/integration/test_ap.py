@@ -44,8 +44,8 @@ def test_replication_converges_with_concurrent_writers(cluster: Cluster) -> None
     wait_for("convergence", lambda: converged(cluster))
     for zone in ZONES:
         client = cluster.nodes[zone].client()
-        assert int(client.hget("holdfast:ap", "seq")) == 80, "sequence numbers are dense"
-        assert client.xlen("holdfast:outbox") <= 80, "nothing is emitted again"
+        assert int(client.hget("holdfast:ap", "seq")) == 80, "sequence numbers must have no gaps"
+        assert client.xlen("holdfast:outbox") <= 80, "replicated writes must not re-enter the outbox"
     assert sum(r.metric('lww_conflicts_total{node="db_g1"}') for r in replicators[1:]) > 0
 
 
@@ -55,7 +55,7 @@ def test_staleness_is_unknown_without_a_replicator_and_low_when_idle(cluster: Cl
     alone = app.read("k").json
     assert alone["staleness_ms"] is None
     missing = app.read("never").json
-    assert (missing["staleness_ms"], missing["stale"]) == (None, True), "nor may anybody take nothing for the last word"
+    assert (missing["staleness_ms"], missing["stale"]) == (None, True), "a missing key must also be reported as stale"
     assert alone["stale"] is True
     assert app.metric('data_staleness_known{node="db_g2"}') == 0
     replicator = cluster.run("replicate", "ap")
@@ -155,7 +155,7 @@ def test_the_outbox_is_capped_in_bytes_and_a_lagging_peer_catches_up_by_a_full_m
     for i in range(80):
         assert app.write(f"k{i}", "x" * 10_000).status == 200
     wait_for("capped", lambda: client.memory_usage("holdfast:outbox") <= 200_000)
-    assert client.xlen("holdfast:outbox") > 0, "a cap, not a flush"
+    assert client.xlen("holdfast:outbox") > 0, "the cap must trim the outbox, not empty it"
     behind = cluster.run("replicate", "ap", "db_g2")
     wait_for("the peer has it all", lambda: len(contents(cluster, "db_g2")) == 80)
     wait_for("by one merge", lambda: behind.metric('ap_full_merges_total{node="db_g1"}') == 1)

@@ -38,7 +38,7 @@ def test_writes_go_to_a_zone_whose_clock_is_good(cluster: Cluster, clocks: list[
     assert app.write("k", "2").json["acks"] == ["db_g2"]
     assert app.metric('node_clock_good{node="db_g2"}') == 1, "one bad clock does not make the others look bad"
     wait_for("by how much", lambda: 1500 < app.metric('node_clock_offset_ms{node="db_g1"}') < 2100)
-    assert app.read("k").json["source"] == "db_g1", "reads stay at home"
+    assert app.read("k").json["source"] == "db_g1", "reads must still use the local node"
     clocks[0].ahead_ms = 0
     wait_for("good again", lambda: app.metric('node_clock_good{node="db_g1"}') == 1)
     assert app.write("k", "3").json["acks"] == ["db_g1"]

@@ -34,7 +34,7 @@ def overtaken(cluster: Cluster, app: App) -> str:
         second = app.write("k", "B")
     finally:
         node.signal(signal.SIGCONT)
-    assert (first.status, second.status) == (200, 200), "another zone's node took them"
+    assert (first.status, second.status) == (200, 200), "both writes must fall back to another zone's node"
     assert first.json["acks"] != ["db_g1"]
     node.client().ping()  # a reply on a new connection means that earlier requests were processed
     wait_for("convergence", lambda: converged(cluster))

@@ -62,4 +62,4 @@ def test_the_replicator_polls_a_node_whose_acl_lacks_xread(cluster: Cluster) -> 
     arrives(cluster, app, "first")
     pulled = counted(cluster, "xrange")
     wait_for("polling continues", lambda: counted(cluster, "xrange") > pulled + 20)
-    assert counted(cluster, "xread", "rejected_calls") < 10, "it does not try to wait after each of these"
+    assert counted(cluster, "xread", "rejected_calls") < 10, "XREAD must not be retried after every poll"

@@ -43,4 +43,4 @@ def test_control_ap_writes_are_not_loaded_if_the_default_user_lacks_permissions(
     assert app.write("k", "x").status == 200
     before = contents(cluster, "db_g1")
     assert restart(cluster, rule) == ({}, None, 0)
-    assert restart(cluster, FINE)[0] == before, "the file still has it"
+    assert restart(cluster, FINE)[0] == before, "the AOF must still contain the write"

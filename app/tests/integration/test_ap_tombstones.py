@@ -60,11 +60,11 @@ def test_tombstones_are_collected_and_delayed_messages_resurrect_nothing(cluster
     wait_for("counted", lambda: collected(replicators) >= 40)
     old = values[b"ap:gone0"]
     for node in ZONES:
-        assert page(cluster, node, b"gone0", old, marks[node])[0] == b"MARK", "a page that was read before"
+        assert page(cluster, node, b"gone0", old, marks[node])[0] == b"MARK", "a stale merge page must be refused"
         origin = next(o for o in records[node])
         keys = ["holdfast:guard", "holdfast:peers", "holdfast:ap", "holdfast:parked"]
         args = [*guard(cluster, node).expectation(), origin, records[node][origin], records[node][origin], 500, b"\x90"]
-        assert run(cluster, node, scripts.AP_REPLAY, keys, args)[0] == b"CURSOR", "a batch that was pulled before"
+        assert run(cluster, node, scripts.AP_REPLAY, keys, args)[0] == b"CURSOR", "a stale batch must be refused"
         assert (
             run(cluster, node, scripts.AP_COLLECT_MARK, keys[:1] + keys[2:3], [*args[:6], 1, old[b"ver"]])[0] == b"LATE"
         )
@@ -75,7 +75,7 @@ def test_tombstones_are_collected_and_delayed_messages_resurrect_nothing(cluster
     wait_for("the new value is everywhere", lambda: all(a.read("gone0").json.get("value") == "again" for a in apps))
     before = checks(replicators)
     wait_for("the comparison went on", lambda: checks(replicators) >= before + 3)
-    assert repaired(replicators) == 0, "zones that remove at different moments are no divergence"
+    assert repaired(replicators) == 0, "collecting at different times must not count as divergence"
     # Negative control: with the node's current collection mark, the same page is accepted and resurrects the key.
     assert page(cluster, "db_g1", b"gone1", old, mark(cluster, "db_g1"))[0] == b"OK"
     assert apps[0].read("gone1").json["value"] == "value"
@@ -132,7 +132,7 @@ def test_a_restored_disk_resurrects_no_deleted_key(cluster: Cluster) -> None:
     done = subprocess.run(arguments, env=cluster.env("ap"), capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stdout + done.stderr
     output = [json.loads(line) for line in done.stdout.splitlines()]
-    assert [e for e in output if e["event"] == "REPAIR_AP_PURGED"], "the restored entries were below the floor"
+    assert [e for e in output if e["event"] == "REPAIR_AP_PURGED"], "the repair must purge the restored entries"
     replicators.append(cluster.run("replicate", "ap", "db_g3", TOMBSTONE_GRACE_SEC=GRACE))
     merged = 'ap_full_merges_total{node="db_g3"}'
     wait_for("its peers have merged it", lambda: all(r.metric(merged) >= 2 for r in replicators[:2]))

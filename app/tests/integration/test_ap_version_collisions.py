@@ -63,16 +63,16 @@ def rotten(apps: list[App], cluster: Cluster) -> dict[bytes, tuple[bytes, bytes]
 def test_two_values_under_one_version_are_reported_and_converge(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD)
     wanted = rotten(apps, cluster)
-    assert wanted[b"ap:deleted"] == (b"d", b""), "a delete does not come undone"
+    assert wanted[b"ap:deleted"] == (b"d", b""), "the tombstone must win over the corrupt value"
     wait_for("settled", lambda: converged(cluster), BOUND, pause=0.2)
     assert {k: (v[b"k"], v[b"v"]) for k, v in contents(cluster, "db_g1").items()} == wanted
     seen = checks(replicators)
     wait_for("counted", lambda: checks(replicators) > seen)
     count = twins(replicators)
-    assert 4 <= count <= 8, "each on the one node that was wrong, or on the two others"
+    assert 4 <= count <= 8, "each of the 4 collisions must be counted by one or two nodes"
     seen = checks(replicators)
     wait_for("more checks", lambda: checks(replicators) >= seen + 3)
-    assert twins(replicators) == count, "settled once"
+    assert twins(replicators) == count, "resolved collisions must not be counted again"
     assert told(replicators) == {"one", "two", "deleted", "large"}
     lines = [e for r in replicators for e in r.entries() if e["event"] == "TWO_VALUES_ONE_VERSION"]
     assert sum(e["entries"] for e in lines if "entries" in e) == count
@@ -87,7 +87,7 @@ def test_negative_control_digests_without_values_miss_a_corrupt_value(cluster: C
     time.sleep(divergence.LAG_MS / 1000 + 2)
     seen = checks(replicators)
     wait_for("more checks", lambda: checks(replicators) >= seen + 4)
-    assert told(replicators) <= {"deleted"}, "the kind is in them, the value is not"
+    assert told(replicators) <= {"deleted"}, "digests without values can detect only the corrupt tombstone"
     values = [contents(cluster, z)[b"ap:one"] for z in ZONES]
     assert values[0] == values[2] != values[1]
 
@@ -128,7 +128,7 @@ def restamped(cluster: Cluster, launch: tuple[str, ...]) -> tuple[redis.Redis, s
 
 def test_a_full_merge_removes_parked_versions_that_a_restamp_replaced(cluster: Cluster) -> None:
     reader, kept = restamped(cluster, ("-m", "holdfast"))
-    assert set(reader.hkeys("holdfast:parked")) == kept, "only what was replaced is gone"
+    assert set(reader.hkeys("holdfast:parked")) == kept, "only the replaced versions may be removed"
     assert contents(cluster, "db_g3") == contents(cluster, "db_g1")
     assert len(contents(cluster, "db_g3")[b"ap:b"][b"rep"].split()) == 2
 

@@ -45,7 +45,7 @@ def test_a_partitioned_region_stops_before_the_standby_starts(world, tmp_path, l
     assert (last < first) == leased
     if not leased:
         return
-    assert first - lost_at < 22, "DNS needs the rest of 30 s"
+    assert first - lost_at < 22, "the failover must leave 8 s of the 30 s target for DNS"
     assert (old.read("old0").code, old.read("never").code, old_ap.write("k", "v").code) == ("fenced",) * 3
     assert old.request("GET", "/health").json["reason"] == "no_lease"
     for name in NAMES:
@@ -112,7 +112,7 @@ def test_a_runbook_or_an_exceeded_rpo_blocks_automatic_failover_but_a_manual_cla
     world.partition()
     wait_for("west closes", lambda: not old.ready())
     slow.send(b"1\r\nv\r\n0\r\n\r\n")
-    assert json.load(slow.getresponse())["error"]["code"] == "outcome_unknown", "its lease ended while it ran"
+    assert json.load(slow.getresponse())["error"]["code"] == "outcome_unknown", "the lease expired mid-request"
     world.set_rpo(15, NAMES)
     lock.unlink()
     world.await_state("refused")

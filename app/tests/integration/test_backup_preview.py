@@ -64,7 +64,7 @@ def test_a_restore_is_previewed_key_by_key(east: Restorable) -> None:
     result = done.event("BACKUP_COMPARED")
     assert (done.code, result["moment"]) == (0, shown(between))
     newest = result["cp"].pop("newest_write_undone")
-    assert newest >= shown(after), "of the newest write that is lost"
+    assert newest >= shown(after), "the preview must give the time of the newest write that the restore would undo"
     assert result["cp"] == {"same": 0, "changed": 1, "gone": 3, "back": 1}
     del result["ap"]["newest_write_undone"]
     assert result["ap"] == {"same": 0, "changed": 1, "gone": 1, "back": 1}
@@ -110,13 +110,13 @@ def test_a_backed_up_key_is_shown_and_replayed_as_an_ordinary_write(
     events = beside(east, app, extracts(east, made, "--mode", mode, "--key", "k"), out)
     assert (events[0]["at_the_moment"]["value"], events[0]["now"]["value"]) == ("first", "second")
     assert events[-1] == {"event": "BACKUP_BESIDE", "face": mode, "moment": shown(between), "keys": 1, "differ": 1}
-    assert app.read("k").json["value"] == "second", "nothing was written"
+    assert app.read("k").json["value"] == "second", "the preview must not write anything"
     assert out.stat().st_mode & 0o777 == 0o600
     assert replay(east, app, mode, out)["replayed"] == 1
     again = app.read("k").json
     assert again["value"] == "first"
-    assert again["version"] > versions[mode], "as an ordinary write"
-    assert replay(east, app, mode, out)["already"] == 1, "again: nothing to do"
+    assert again["version"] > versions[mode], "the replayed write must get a new version"
+    assert replay(east, app, mode, out)["already"] == 1, "a second replay must change nothing"
     assert app.write("k", "third").status == 200
     assert replay(east, app, mode, out)["changed"] == 1
     assert app.read("k").json["value"] == "third", "a newer write is not overwritten"
@@ -143,7 +143,7 @@ def test_key_restore_uses_the_newest_version_of_any_node_and_replays_no_delete(
     assert cp.delete("gone").status == 200
     everywhere(east, "cp:gone", "")
     east.nodes["db_g1"].kill()
-    assert cp.write("k", "first").status == 200, "by the two others"
+    assert cp.write("k", "first").status == 200, "the two remaining nodes must accept the write"
     between = east.moment_between()
     east.nodes["db_g1"].start()
     assert cp.write("gone", "again").status == 200
@@ -155,7 +155,7 @@ def test_key_restore_uses_the_newest_version_of_any_node_and_replays_no_delete(
     assert events["k"]["at_the_moment"]["value"] == "first"
     assert events["gone"]["at_the_moment"]["deleted"] is True
     assert replay(east, cp, "cp", out)["replayed"] == 0
-    assert cp.read("gone").json["value"] == "again", "it was deleted then: shown, and left to a person"
+    assert cp.read("gone").json["value"] == "again", "a delete in the backup must not be replayed"
     one = tmp_path / "cut.jsonl"
     one.write_text(files[0].read_text().splitlines()[0] + "\n")
     store = east.stores["db_g1"]

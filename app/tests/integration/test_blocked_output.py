@@ -91,7 +91,7 @@ def fill(app: App) -> int:
                 answer = b""
             if not answer.startswith(b"HTTP/1.1 404"):
                 return answered
-    raise AssertionError("it must stop when nobody reads its log")
+    raise AssertionError("the app kept serving requests although its log was blocked")
 
 
 @pytest.mark.parametrize("app", ["as shipped"], indirect=True)
@@ -108,7 +108,7 @@ def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, 
     assert len(written) > 100
     refused = app.write("refused", "v")
     assert (refused.status, refused.code, refused.headers["Retry-After"]) == (503, "unavailable", "1")
-    assert 0.9 * TIMEOUT_SEC < refused.seconds < 2.5 * TIMEOUT_SEC, "it waited for room, no longer than for a node"
+    assert 0.9 * TIMEOUT_SEC < refused.seconds < 2.5 * TIMEOUT_SEC, "the write must wait about one network timeout"
     time.sleep(2 * MASTER_TIMEOUT + 1)
     assert app.workers() == workers, "no worker was killed"
     assert app.request("GET", "/health/live", token=None).status == 200
@@ -141,7 +141,7 @@ def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, 
 def test_shutdown_with_blocked_output_is_timely_and_reports_lost_lines(app: PipedApp) -> None:
     fill(app)
     app.process.terminate()
-    assert app.process.wait(timeout=TIMEOUT_SEC + 10) == 0, "within a container's stop timeout"
+    assert app.process.wait(timeout=TIMEOUT_SEC + 10) == 0, "the app must exit within a container's stop timeout"
     lost = re.search(r"(\d+) audit and \d+ log lines lost", app.errors.read_text())
     assert lost is not None
     assert int(lost[1]) > 2000

@@ -87,7 +87,7 @@ def test_a_forced_closed_breaker_stays_closed_although_its_node_fails(cluster: C
     assert force(app, "db_g3", "CLOSED", 5).json["state"] == "CLOSED"
     for i in range(8):
         assert app.write("k", str(i)).status == 200
-    assert shown(app, "db_g3")["state"] == "CLOSED", "although it fails"
+    assert shown(app, "db_g3")["state"] == "CLOSED", "the breaker must stay closed although its node fails"
     wait_for("its own state again", lambda: shown(app, "db_g3")["state"] != "CLOSED")
 
 
@@ -178,7 +178,7 @@ def test_one_override_applies_to_both_workers(cluster: Cluster) -> None:
     before = sent(cluster, "db_g3")
     for i in range(30):
         assert app.write("k", str(i)).status == 200
-    assert sent(cluster, "db_g3") == before, "neither worker sends"
+    assert sent(cluster, "db_g3") == before, "neither worker may send requests to db_g3"
     wait_for("both back", lambda: [w["state"] for w in shown(app, "db_g3")["workers"]] == ["CLOSED", "CLOSED"])
     wait_for("audited", lambda: len([e for e in app.entries() if is_override_event(e)]) == 2)
     time.sleep(1.5)

@@ -108,11 +108,11 @@ def test_differences_are_classified_and_heal_reports_those_it_cannot_fix(cluster
     code, text = run_compare(cluster, AUDIT_PSEUDONYMISE="on")
     assert code == 4
     assert "minority" in text
-    assert "cp older" not in text, "keys are shown as the audit log has them"
+    assert "cp older" not in text, "keys must be pseudonymised, as in the audit log"
 
     code, result = compare(cluster, "--heal")
     assert (code, result["healed"], result["problems"]) == (4, 5, {}), result
-    assert classes(result) == {"twins": "two_contents", "future": "parked"}, "these cannot be healed"
+    assert classes(result) == {"twins": "two_contents", "future": "parked"}, "only unhealable keys may remain"
     assert result["differ"] == 2
     assert values(cluster, "cp:older") == [b"new"] * 3
     for key in ("cp:missed", "cp:minority", "ap:twins", "ap:lost"):
@@ -150,7 +150,7 @@ def test_heal_never_spreads_a_possibly_deleted_key(cluster: Cluster) -> None:
     assert {one["class"] for one in result["first"]} == {"in_doubt"}
     assert {one["next"] for one in result["causes"] if one["face"] == "ap"} == {"holdfast repair db_g3 --suspect"}
     assert values(cluster, "cp:deleted") == values(cluster, "ap:deleted") == [None, None, b"x"]
-    assert values(cluster, "cp:alive") == [b"x"] * 3, "a majority has it: it was not deleted"
+    assert values(cluster, "cp:alive") == [b"x"] * 3, "a key held by a majority was not deleted, so it is healed"
     assert app.read("alive").json["value"] == "x"
 
 
@@ -226,7 +226,7 @@ def test_a_healer_paused_between_read_and_write_resurrects_nothing(
     monkeypatch.setattr(Merger, "read_entries", then(Merger.read_entries))
     with Healer(settings.load(cluster.env("cp", NETWORK_TIMEOUT_SEC="20"))) as healer:
         healer.heal([found])
-    assert paused, "the healer had read it before"
+    assert paused, "the healer never reached the pause between its read and its write"
     assert values(cluster, key) == [None] * 3
     assert app.read("gone").status == 404
 

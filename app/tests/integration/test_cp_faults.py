@@ -67,7 +67,7 @@ def test_requests_fail_within_the_timeout_when_two_nodes_are_paused(cluster: Clu
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].signal(signal.SIGCONT)
     wait_for("readable", lambda: app.read("k").code != "no_quorum")
-    assert app.read("k").json["value"] == "1", "a write answered no_quorum never appears"
+    assert app.read("k").json["value"] == "1", "a write rejected with no_quorum must never become visible"
 
 
 def test_a_node_that_came_back_empty_does_not_vote(cluster: Cluster) -> None:

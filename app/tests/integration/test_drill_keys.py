@@ -43,7 +43,7 @@ def test_bulk_loaded_keys_can_be_read_and_overwritten_like_other_keys(tmp_path: 
         cluster.start()
         drill_keys.fill([reach(node) for node in cluster.nodes.values()], COUNT)
         held = [node.client().hgetall(f"cp:{drill_keys.key(COUNT - 1)}") for node in cluster.nodes.values()]
-        assert held[0] == held[1] == held[2] != {}, "one register, the same on every node"
+        assert held[0] == held[1] == held[2] != {}, "every node must hold the same register"
         assert {sum(1 for _ in node.client().scan_iter("cp:*", 1000)) for node in cluster.nodes.values()} == {COUNT}
         app = cluster.run("serve", "cp")
         wait_for("ready", app.ready)
@@ -63,7 +63,7 @@ def test_the_load_refuses_a_node_that_does_not_vote(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].client().hset("holdfast:guard", "state", "fenced")
     with pytest.raises(Problem, match="db_g2 is not in the quorum: it is fenced"):
         drill_keys.fill([reach(node) for node in cluster.nodes.values()], 10)
-    assert cluster.nodes["db_g2"].client().dbsize() == 1, "its guard"
+    assert cluster.nodes["db_g2"].client().dbsize() == 1, "the node must hold only its guard"
 
 
 @pytest.mark.parametrize("count", [10, 20_000])  # 20,000 error lines overflow a pipe
@@ -108,7 +108,7 @@ def test_a_guard_change_during_the_load_fails_it(
     monkeypatch.setattr(drill_keys.Node, "_feed", after_a_change)
     with pytest.raises(Problem, match="the guard of db_g1 changed"):
         drill_keys.fill([reach(node)], 10)
-    assert node.client().dbsize() == 1, "its guard, and no key"
+    assert node.client().dbsize() == 1, "the node must hold only its guard"
 
 
 @pytest.mark.parametrize("gone", [0, 9])

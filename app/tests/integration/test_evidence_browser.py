@@ -67,7 +67,7 @@ def test_a_passed_report_fits_the_screen_and_loads_no_resources(
     assert top < 844, "the verdict is on the first screen, even under a long reason"
     shown = "[...document.querySelectorAll('svg.timeline')].map(s => Math.round(s.getBoundingClientRect().width))"
     widths = browser.evaluate(shown)
-    assert sorted(w > 0 for w in widths) == [False, True], "one drawing, the one for this width"
+    assert sorted(w > 0 for w in widths) == [False, True], "exactly one timeline must be visible at this width"
     assert max(widths) > 0.8 * min(width, 1000)
     small = "Math.min(...[...document.querySelectorAll('svg.timeline text')].map(t => t.getBoundingClientRect().height)"
     assert browser.evaluate(f"{small}.filter(h => h > 0))") >= 11, "the labels are legible"
@@ -90,7 +90,7 @@ def test_failed_reports_and_the_index_fit_the_screen(browser: Browser, root: Pat
     browser.open(root / "index.html", width)
     fits(browser, width)
     assert browser.requests == [(root / "index.html").as_uri()]
-    assert len(browser.names("image")) == 2, "RTO and RPO of the one runbook that was measured"
+    assert len(browser.names("image")) == 2, "expected an RTO and an RPO chart for the one measured runbook"
     assert browser.evaluate("document.querySelectorAll('table a').length") == 3
     assert browser.evaluate("[...document.querySelectorAll('.badge')].map(b => b.innerText)") == [
         "! unreadable",
@@ -100,7 +100,7 @@ def test_failed_reports_and_the_index_fit_the_screen(browser: Browser, root: Pat
     ]
     browser.follow("table a[href*='20260302T']")
     assert browser.evaluate("location.pathname").endswith("20260302T100000Z-dr_failover/report.html"), (
-        "links work from a file"
+        "links must work when the page is opened from disk"
     )
 
 

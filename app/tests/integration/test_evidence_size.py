@@ -62,7 +62,7 @@ def directory(tmp_path: Path, count: int) -> Path:
 @pytest.mark.parametrize("count", [100_000, pytest.param(1_000_000, marks=pytest.mark.long)])
 def test_a_long_drill_is_evaluated_in_bounded_time_and_memory(directory: Path, count: int) -> None:
     with (directory / "probe.jsonl").open() as lines:
-        assert sum(1 for _ in lines) > count - 2 * RATE * (BACK - FAULT + 1), "refused writes have no last line"
+        assert sum(1 for _ in lines) > count - 2 * RATE * (BACK - FAULT + 1), "the generated probe log is too short"
     command = [sys.executable, "-m", "holdfast", "evidence", "report", str(directory)]
     child = os.posix_spawn(sys.executable, command, dict(os.environ))
     _, status, used = os.wait4(child, 0)

@@ -204,7 +204,7 @@ def test_an_unlimited_default_applies_to_all_clients_except_tokens_with_their_ow
         assert app.read("nothing", token="reader").status == 404
     assert app.read("nothing", token=None).status == 401
     replies = [app.read("nothing", token="slow") for _ in range(4)]
-    assert replies[3].code == "rate_limited", "a token's own limit stays"
+    assert replies[3].code == "rate_limited", "a token's own limit must still apply"
 
 
 def test_live_responses_match_the_openapi_document(app: App) -> None:

@@ -252,4 +252,4 @@ def test_format_1_stores_only_what_older_releases_understand(cluster: Cluster, m
     assert stored == {b"t" if mode == "cp" else b"ver": etag.strip('"').encode(), b"k": b"v", b"v": "é".encode()}
     assert not node.keys("holdfast:index:*")
     early = cluster.run("serve", mode, DATA_FORMAT="2").request("GET", "/v1/kv")
-    assert (early.status, early.json["reason"]) == (503, "indexing"), "never an incomplete listing"
+    assert (early.status, early.json["reason"]) == (503, "indexing"), "a listing must fail until the index is built"

@@ -119,7 +119,7 @@ def test_the_rate_limiter_does_not_wait_for_paused_nodes(cluster: Cluster) -> No
         times.append(reply.seconds)
         time.sleep(0.03)
     assert sorted(times)[len(times) // 2] < 0.1
-    assert max(times) < 2.5, "less than half of the network timeout: nothing waited for a node"
+    assert max(times) < 2.5, "no request may wait for a paused node"
 
 
 def test_counters_are_not_stored_on_an_empty_node(cluster: Cluster) -> None:
@@ -145,7 +145,7 @@ def test_a_forged_x_forwarded_for_does_not_evade_the_limit(shared: Cluster) -> N
         return [app.read("k", token=None, headers=h).status for h in headers]
 
     assert statuses(behind, "198.51.100.{}, 203.0.113.9") == [401] * 5 + [429] * 3
-    assert statuses(behind, "203.0.113.{}") == [401] * 8, "the address that the edge saw counts"
+    assert statuses(behind, "203.0.113.{}") == [401] * 8, "the limit must apply to the address that the edge saw"
     assert statuses(direct, "203.0.113.{}") == [401] * 5 + [429] * 3
     for path in ("/health", "/health/live", "/metrics", "/circuit-breaker"):
         for app in (behind, direct):
@@ -166,8 +166,8 @@ def test_ipv6_clients_are_limited_by_their_network(shared: Cluster) -> None:
         return [app.request("GET", path, token=None, headers=h).status for h in seen]
 
     assert statuses("2001:db8:1:2::{}", "/read/k") == [401] * 5 + [429] * 3
-    assert statuses("2001:db8:1:2:{}::", "/openapi.json") == [429] * 8, "also through Flask"
-    assert statuses("2001:db8:1:{}::", "/read/k") == [401, 401, 429, *[401] * 5], "other networks are other clients"
+    assert statuses("2001:db8:1:2:{}::", "/openapi.json") == [429] * 8, "the Flask path must share the limit"
+    assert statuses("2001:db8:1:{}::", "/read/k") == [401, 401, 429, *[401] * 5], "each /64 has its own limit"
 
 
 #: Runs the server with room for only 20 rate limit counters, to force evictions.

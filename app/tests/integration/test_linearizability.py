@@ -169,7 +169,7 @@ def test_every_key_is_linearizable_under_lag_kills_pauses_and_cuts(cluster: Clus
     assert held > 5
     assert {f.__name__ for f in FAULTS} <= set(done)
     failed = sum(n for outcome, n in histories.outcomes.items() if outcome.split()[1] not in ("200", "404"))
-    assert failed > 2, "the faults caused failures"
+    assert failed > 2, "the faults must make some requests fail"
 
 
 @pytest.mark.parametrize("build", BUILDS)

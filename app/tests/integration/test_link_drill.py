@@ -50,7 +50,7 @@ def test_a_link_drill_passes_and_counts_lost_writes_and_replay_recovers_them(reg
     assert code == 0, record["reasons"]
     assert record["lost_acked_total"] >= record["lost_acked_after_fault"] > 30
     assert record["rto_seconds"] > record["loss_window_seconds"] > 3 > record["rpo_seconds"]
-    assert record["measurement"]["faces"]["cp"]["violations"] > 0, "reads did miss lost writes"
+    assert record["measurement"]["faces"]["cp"]["violations"] > 0, "the probe must see reads that miss the lost writes"
     assert record["measurement"]["lock_and_counter"]["increments_lost"] > 0
 
     regions.cut_regions(False)

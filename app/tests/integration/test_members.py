@@ -118,7 +118,7 @@ def test_growing_to_five_nodes_and_shrinking_to_three_fails_no_request(growing: 
         growing.run("replicate", "ap", name, **CHANGING)
     cp, ap, new = serve(growing), serve(growing, "ap"), serve(growing, "ap", "db_g5")
     only_on(growing, cp, "old", THREE[:2], THREE)
-    assert new.write("old", "old").json["acks"] == ["db_g1"], "its own node has not joined"
+    assert new.write("old", "old").json["acks"] == ["db_g1"], "the write must fall back until db_g5 has joined"
     wait_for("nodes that have not joined make nothing stale", lambda: ap.read("old").json["stale"] is False)
     with clients(cp, ap, new):
         output = [json.loads(line) for line in holdfast(growing, "members", *FIVE).splitlines()]
@@ -274,6 +274,6 @@ def test_a_three_node_region_is_restored_to_a_time_when_it_had_five(five: Restor
         five.restore_to(name, moment)
     code, _, output = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
     assert code != 0
-    assert "omits db_g4, db_g5" in output, "two of five may miss a write"
+    assert "omits db_g4, db_g5" in output, "two of five nodes are not a quorum, so they may lack a write"
     five.adopt(3, "--to", shown(moment))
     assert serve(five, CHANGING_NODES="").read("k").json["value"] == "k"

@@ -149,7 +149,7 @@ def test_one_faulty_node_fails_no_request_and_two_lose_the_quorum(cluster: Clust
     opened(app, "db_g1", reasons)
     wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}, "one faulty node must not fail any request"
-    assert load.slowest < FAST_SEC, "nor wait for it"
+    assert load.slowest < FAST_SEC, "requests must not wait for the faulty node"
     begin(cluster.nodes["db_g2"])
     opened(app, "db_g2", reasons)
     wait_for("refusals", lambda: load.codes["no_quorum"] > 5)
@@ -208,7 +208,7 @@ def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -
     opened(app, "db_g1", {"loading"})
     cluster.nodes["db_g2"].kill()
     wait_for("refused", lambda: load.codes["no_quorum"] > 3)
-    assert breaker(app, "db_g1")["last_failure"] == "loading", "it was still loading: raise the delay"
+    assert breaker(app, "db_g1")["last_failure"] == "loading", "the node loaded too quickly: raise the test's delay"
     wait_for("the loaded node is enough", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     cluster.nodes["db_g2"].start()
     assert_rejoins(cluster, app, "db_g1")
@@ -233,8 +233,8 @@ def test_a_slow_node_does_not_delay_requests(cluster: Cluster, proxies: Proxies)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     paths["db_g1"].delay = 0.8
     wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 100)
-    assert breaker(app, "db_g1")["state"] == "CLOSED", "slow is not dead"
-    assert load.slowest < 1.4, "the answer comes at the quorum"
+    assert breaker(app, "db_g1")["state"] == "CLOSED", "a slow node must not open its breaker"
+    assert load.slowest < 1.4, "a request must return as soon as a quorum has replied"
     paths["db_g1"].delay = 6.0
     opened(app, "db_g1", {"timeout"})
     wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
@@ -300,7 +300,7 @@ def test_a_truncated_log_keeps_the_node_down_and_the_service_up(cluster: Cluster
     log.write_bytes(whole[:-7])
     node.start(wait=False)
     assert node.process is not None
-    assert node.process.wait(60) != 0, "a cut log must not load"
+    assert node.process.wait(60) != 0, "Redis must refuse to load a truncated AOF"
     opened(app, "db_g1", {"connect", "reset"})
     wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}

@@ -22,7 +22,7 @@ def test_one_accidental_replica_fails_no_request_and_two_lose_the_quorum(cluster
     wait_for("seen", lambda: breaker(app, "db_g1")["guard"] == "replica")
     wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}, "one faulty node must not fail any request"
-    assert load.slowest < FAST_SEC, "nor wait for it"
+    assert load.slowest < FAST_SEC, "requests must not wait for the faulty node"
     replica(cluster.nodes["db_g2"])
     wait_for("refusals", lambda: load.codes["no_quorum"] > 5)
     assert not app.ready()

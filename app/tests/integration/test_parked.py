@@ -49,7 +49,7 @@ def test_future_dated_entries_are_listed_and_restamped(cluster: Cluster) -> None
     assert all(x["origin"] == "db_g1" and HOUR_MS - 60_000 < x["ahead_ms"] < HOUR_MS + 60_000 for x in lines)
     code, lines = parked(cluster, "restamp", "db_g1")
     assert (code, lines[-1]["code"]) == (5, "not_confirmed")
-    assert reader.hlen("holdfast:parked") == 6, "nothing was changed"
+    assert reader.hlen("holdfast:parked") == 6, "an unconfirmed restamp must change nothing"
     code, lines = parked(cluster, "restamp", "db_g1", "--confirm", "db_g1")
     assert code == 0, lines
     assert sum(x["event"] == "ENTRY_RESTAMPED" for x in lines) >= 6
@@ -64,7 +64,7 @@ def test_future_dated_entries_are_listed_and_restamped(cluster: Cluster) -> None
     wait_for("deletes work", lambda: [a.read("once").status for a in apps] == [404, 404, 404])
     assert parked(cluster, "list") == (0, [{"error": ""}])
     code, lines = parked(cluster, "restamp", "db_g1", "--confirm", "db_g1")
-    assert (code, lines[-1]["written_anew"]) == (0, 0), "safe to run again"
+    assert (code, lines[-1]["written_anew"]) == (0, 0), "a second restamp must change nothing"
 
 
 def test_an_entry_that_its_origin_lost_is_restamped_from_a_parked_copy(cluster: Cluster) -> None:

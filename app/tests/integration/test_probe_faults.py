@@ -99,7 +99,7 @@ def test_a_correct_server_shows_no_losses_or_violations(
     assert end["requests"] == 240
     assert fake.authorization == "Bearer a-bearer-token"
     assert "a-bearer-token" not in out.read_text()
-    assert fake.connections == fake.most_connections < 120, "kept: a new one is for one that is busy"
+    assert fake.connections == fake.most_connections < 120, "the probe must reuse idle connections"
     assert verify(out)["lost"] == 0
     cp = report(out)["modes"]["cp"]
     assert cp["violations"] == 0
@@ -144,7 +144,7 @@ def test_stale_answers_of_a_cp_server_are_caught(serve: Callable[..., FakeServic
     reads = report(out)["modes"]["cp"]["reads"]
     assert reads["stale"] > 5
     fake.answer_read = lambda key, held: held
-    assert verify(out)["lost"] == 0, "stale is not lost"
+    assert verify(out)["lost"] == 0, "stale reads must not count as lost writes"
 
 
 @pytest.mark.parametrize("extra", [{}, {"read_your_writes": True}])
@@ -196,7 +196,7 @@ def test_each_kind_of_failure_gets_its_own_outcome(serve: Callable[..., FakeServ
     assert len({r["seq"] for r in records if r.get("op") == "write"}) == max(r.get("seq", 0) for r in records)
     assert sum(1 for r in records if r.get("op") == "write" and r["outcome"] != "unsent") <= fake.written + sum(
         n for name, n in writes["outcomes"].items() if name != "ok"
-    ), "nothing was sent twice"
+    ), "no write may be sent twice"
 
 
 def test_a_paused_probe_reports_its_own_stall(serve: Callable[..., FakeService], out: Path) -> None:
@@ -258,7 +258,7 @@ def test_an_ap_write_counts_as_lost_only_if_no_target_has_it(serve: Callable[...
     both = ("--target", f"a/ap={lacks.url}", "--target", f"b/ap={has.url}")
     assert verify(out, *both)["lost"] == 0
     has.refuse = (503, b"{}")
-    assert verify(out, *both, "--rounds", "1", code=3)["never_read"] == count, "the silent one may have it"
+    assert verify(out, *both, "--rounds", "1", code=3)["never_read"] == count, "the failing target may hold the writes"
     assert verify(out, *both[:2], "--rounds", "1")["lost"] == count
 
 
@@ -270,7 +270,7 @@ def test_verify_waits_for_a_zone_that_reports_itself_stale(serve: Callable[..., 
     assert count > 5
     through = ("--target", f"a/ap={behind.url}", "--rounds", "1")
     started = time.monotonic()
-    assert verify(out, *through, "--wait", "0.5")["lost"] == count, "it had its time"
+    assert verify(out, *through, "--wait", "0.5")["lost"] == count, "writes still missing after --wait count as lost"
     assert time.monotonic() - started > 0.5
 
     def catch_up() -> None:
@@ -285,7 +285,7 @@ def test_verify_waits_for_a_zone_that_reports_itself_stale(serve: Callable[..., 
     behind.extra = {"stale": False, "staleness_ms": 100}
     started = time.monotonic()
     assert verify(out, *through, "--wait", "60")["lost"] == count
-    assert time.monotonic() - started < 30, "control: this answer is believed at once"
+    assert time.monotonic() - started < 30, "control: verify must not wait for a zone that is up to date"
 
 
 def test_tls_checks_the_ca_and_the_host_name(serve: Callable[..., FakeService], tmp_path: Path) -> None:

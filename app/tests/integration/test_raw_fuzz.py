@@ -45,12 +45,12 @@ def first_response(output: bytes, raw: bytes) -> tuple[int, dict[str, object]]:
     """The status and JSON body of the first response, which must be complete."""
     head, found, rest = output.partition(b"\r\n\r\n")
     match = re.match(rb"HTTP/1\.\d (\d{3}) [^\r\n]*\r\n", head + b"\r\n")
-    assert found, f"cut answer: {output[:200]!r} to {raw[:300]!r}"
-    assert match, f"not an answer: {output[:200]!r} to {raw[:300]!r}"
+    assert found, f"truncated response: {output[:200]!r} to {raw[:300]!r}"
+    assert match, f"not an HTTP response: {output[:200]!r} to {raw[:300]!r}"
     length = re.search(rb"(?i)\r\ncontent-length: *(\d+)", head)
     assert length, head
     body = rest[: int(length[1])]
-    assert len(body) == int(length[1]), "cut answer"
+    assert len(body) == int(length[1]), "truncated response body"
     is_json = b"application/json" in head.lower()
     return int(match[1]), json.loads(body) if is_json and body else {}
 
@@ -69,7 +69,7 @@ def assert_alive_and_clean(app: App) -> None:
     text = app.log.read_text(encoding="utf-8")  # raises if the log contains invalid UTF-8
     for line in text.split("\n")[:-1]:
         entry = json.loads(line)
-        assert re.fullmatch(r"[\x20-\x7e]*", line), "an unescaped character"
+        assert re.fullmatch(r"[\x20-\x7e]*", line), "the log line contains an unescaped character"
         assert not str(entry["event"]).startswith("FORGED"), line
         assert entry["event"] not in ("UNEXPECTED_ERROR", "SERVER_ERROR", "LINK_ERROR"), line
 

@@ -103,8 +103,8 @@ def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: 
     wrote_over = {mode: CONFLICT if known else CONFLICT | {"kept"} for mode, known in proven.items()}
     assert by_class(lines, "cp") == {"safe": SAFE | {"one-node"}, "conflict": wrote_over["cp"]}
     assert by_class(lines, "ap") == {"safe": SAFE, "conflict": wrote_over["ap"]}
-    assert set(result["superseded"].values()) <= {1, 2}, "long-ago, and kept if that is known"
-    assert result["moot"] == {"cp": 2, "ap": 2}, "deleted-twice, never"
+    assert set(result["superseded"].values()) <= {1, 2}, "expected the key 'long-ago', and possibly 'kept'"
+    assert result["moot"] == {"cp": 2, "ap": 2}, "expected the keys 'deleted-twice' and 'never'"
     counted = {mode: len(keys) for mode, keys in wrote_over.items()}
     assert result["found"]["cp"] == {"safe": 6, "conflict": counted["cp"], "undone": 0, "unacknowledged": 1, "drill": 1}
     assert result["found"]["ap"] == {"safe": 5, "conflict": counted["ap"], "undone": 0, "unacknowledged": 0, "drill": 1}
@@ -126,7 +126,7 @@ def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: 
     assert (code, result["replayed"], result["already"], result["changed"], result["failed"]) == (0, 11, 0, 0, 0), (
         stderr
     )
-    assert result["left"] == {"safe": 2, "conflict": sum(counted.values()), "undone": 0}, "drills and conflicts"
+    assert result["left"] == {"safe": 2, "conflict": sum(counted.values()), "undone": 0}, "drills and conflicts remain"
     for app in (cp, ap):
         for key in ("lost", "over", HARD):
             assert app.read(key).json["value"] == f"after {key}"
@@ -137,11 +137,11 @@ def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: 
     assert cp.read("one-node").json["value"] == "not acknowledged"
     assert conflicts["cp"]["version"] == cp.read("both").json["version"]
     written = [e for e in cp.entries() if e["event"] == "CP_COMMIT" and e.get("key") == "lost"]
-    assert [(e["actor"], e["operation"]) for e in written] == [("boss", "write")], "in the audit log, as any write"
+    assert [(e["actor"], e["operation"]) for e in written] == [("boss", "write")], "a replayed write must be audited"
 
     versions = {key: cp.read(key).json["version"] for key in ("lost", "over", "large")}
     code, result, stderr = replay(out, cp=cp, ap=ap)
-    assert (code, result["replayed"], result["already"]) == (0, 0, 11), "run again it does nothing more"
+    assert (code, result["replayed"], result["already"]) == (0, 0, 11), "a second replay must change nothing"
     assert versions == {key: cp.read(key).json["version"] for key in versions}
     code, result, lines = compare(regions.west, out)
     assert by_class(lines, "cp") == {"safe": {"__drill:r:z:w1"}, "conflict": wrote_over["cp"]}
@@ -167,7 +167,7 @@ def test_replay_skips_and_reports_keys_changed_since_the_comparison(regions: Reg
     assert (code, result["result"], sorted(result["changed_keys"])) == (4, "changed", ["lost", "over"]), stderr
     assert (result["replayed"], result["already"]) == (3, 1)
     assert cp.read("over").json["value"] == cp.read("lost").json["value"] == "by a client"
-    assert ap.read("lost").code == "not_found", "no URL was given for that mode"
+    assert ap.read("lost").code == "not_found", "AP writes must not be replayed without an AP URL"
     # Negative control: a replay that does not check for changes overwrites the client's value.
     code, result, stderr = replay(out, launch=(str(HERE / "broken_replay.py"),), cp=cp)
     assert (code, result["changed"]) == (0, 0), stderr
@@ -203,13 +203,13 @@ def test_replay_refuses_bad_arguments_tokens_and_files(regions: Regions, tmp_pat
         assert words in got[2]
     assert held(ap) == before[ap]
     written = {key for key, answer in held(cp).items() if answer != before[cp][key]}
-    assert len(written) <= 1, "at most the write that revealed the wrong epoch"
+    assert len(written) <= 1, "replay must stop after the first write reveals the wrong epoch"
 
 
 def test_compare_refuses_bad_arguments_and_unsuitable_regions(regions: Regions, tmp_path: Path) -> None:
     out = tmp_path / "lost.jsonl"
     code, result, stderr = regions.west.region("compare", "--out", str(out))
-    assert (code, result["result"]) == (6, "refused"), "the other region does not serve"
+    assert (code, result["result"]) == (6, "refused"), "compare must refuse while the other region is not active"
     assert "no node in PEER_NODES" in stderr
     code, result, stderr = regions.west.region("compare", "--out", str(out), PEER_NODES="")
     assert code == 2
@@ -218,7 +218,7 @@ def test_compare_refuses_bad_arguments_and_unsuitable_regions(regions: Regions, 
     regions.west.region("fence", "--epoch", "2", "--reason", "drill")
     regions.fail_over()
     code, result, stderr = regions.east.region("compare", "--out", str(out))
-    assert (code, result["result"]) == (6, "refused"), "the serving region is not the old one"
+    assert (code, result["result"]) == (6, "refused"), "compare must refuse to run in the active region"
     assert not out.exists()
     regions.east.nodes["db_g3"].kill()
     code, result, stderr = regions.west.region("compare", "--out", str(out))
@@ -276,7 +276,7 @@ def test_a_dead_node_of_the_old_region_must_be_excluded_explicitly(regions: Regi
     code, result, lines = compare(regions.west, out, "--without", "db_g3")
     assert (code, result["complete"], result["without"]) == (4, True, ["db_g3"])
     one = next(line for line in lines if line["key"] == "one-node")
-    assert one["acknowledged"] is True, "the node that is gone may have made it a majority"
+    assert one["acknowledged"] is True, "the excluded node may have completed the write's quorum"
 
 
 def test_out_dash_writes_the_list_to_stdout_and_the_summary_to_stderr(regions: Regions) -> None:
@@ -290,7 +290,7 @@ def test_out_dash_writes_the_list_to_stdout_and_the_summary_to_stderr(regions: R
     assert {line["key"] for line in lines[:-1]} >= SAFE
     summary = json.loads(done.stderr.splitlines()[-1])
     assert (done.returncode, summary["result"], summary["lines"]) == (4, "found", len(lines) - 1)
-    assert all(e["key"].startswith("p:") for e in summary["examples"]), "pseudonyms, where the audit log has them"
+    assert all(e["key"].startswith("p:") for e in summary["examples"]), "keys must be pseudonymised in the summary"
     assert SECRET_KEY not in done.stdout + done.stderr
 
 
@@ -302,7 +302,7 @@ def test_compare_finds_nothing_after_a_clean_switchover(regions: Regions, tmp_pa
         node.client().config_set("min-replicas-to-write", 1)  # rejects all writes, as with a full disk
     code, result, lines = compare(regions.west, tmp_path / "lost.jsonl")
     assert (code, result["result"], result["keys"], lines) == (0, "ok", 1000, [])
-    assert {regions.east.guard(n)["copied_ms"] for n in NAMES} == {""}, "nobody had written a heartbeat"
+    assert {regions.east.guard(n)["copied_ms"] for n in NAMES} == {""}, "copied_ms must be empty without a heartbeat"
 
 
 def test_a_killed_replay_can_be_rerun_and_respects_the_rate_limit(regions: Regions, tmp_path: Path) -> None:

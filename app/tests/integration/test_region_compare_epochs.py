@@ -99,7 +99,7 @@ def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
             node.client().set("holdfast:heartbeat", int(time.time() * 1000) + 600_000)
         words = ("adopt", "--epoch", "4", "--fenced-at", "3", "--confirm", "east")
         assert east.region(*words)[0] == 0
-    assert {n: east.guard(n)["copied_ms"] for n in NAMES} == copied, "of the promotion, and of nothing else"
+    assert {n: east.guard(n)["copied_ms"] for n in NAMES} == copied, "only a promotion may change copied_ms"
     if not known:
         for node in east.nodes.values():
             assert node.client().hdel("holdfast:guard", "promoted_epoch") == 1
@@ -154,7 +154,7 @@ def test_after_a_split_brain_the_chosen_region_keeps_its_acknowledged_writes(
     chosen, other = (regions.east, regions.west) if stays == "east" else (regions.west, regions.east)
     code, result, stderr = chosen.region("open", "--confirm", stays)
     assert (code, result["why"], result["epoch"]) == (0, "two_regions", 3), stderr
-    assert 0 < result["lost_seconds"] < 60, "the writes since the regions diverged"
+    assert 0 < result["lost_seconds"] < 60, "the loss window must start when the regions diverged"
     code, result, stderr = other.region("open", "--confirm", other.name)
     assert (code, f"{stays} has voting nodes" in stderr) == (6, True), stderr
     wait_for("it serves", apps[stays].ready)

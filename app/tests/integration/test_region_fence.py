@@ -17,7 +17,7 @@ def test_fence_retries_after_a_concurrent_guard_change(regions: Regions) -> None
     code, result, stderr = regions.west.region("fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="2")
     assert (code, result["fenced"]) == (0, list(NAMES)), stderr
     assert regions.west.states() == ["fenced"] * 3
-    assert {regions.west.guard(n)["membership_epoch"] for n in NAMES} == {"3"}, "the race was real"
+    assert {regions.west.guard(n)["membership_epoch"] for n in NAMES} == {"3"}, "both racing changes must have run"
     assert stderr.count("REGION_FENCED") == 3
 
 
@@ -97,10 +97,10 @@ def test_unfence_gives_no_vote_to_a_node_that_was_stale_before_the_fence(regions
         assert f"{late}: missed the fence, or already had older data" in stderr
     repair = [loaded(), "-m", "holdfast", "repair", late]
     done = subprocess.run(repair, env=west.env("cp"), capture_output=True, text=True, timeout=60)
-    assert "must_empty" in done.stdout, "it is not healed by merging"
+    assert "must_empty" in done.stdout, "repair must require the stale node to be wiped"
     assert west.region("fence", "--epoch", "5", "--reason", "drill")[0] == 0
     code, result, _stderr = west.region("unfence", "--epoch", "5")
-    assert (code, result["nodes"][late]) == (3, "recovering at 1"), "all at once as well"
+    assert (code, result["nodes"][late]) == (3, "recovering at 1"), "the stale node must still have no vote"
 
 
 def test_promotion_refuses_a_replica_that_would_resurrect_deleted_keys(regions: Regions) -> None:
@@ -120,9 +120,9 @@ def test_promotion_refuses_a_replica_that_would_resurrect_deleted_keys(regions: 
     code, _result, stderr = east.region("promote", "--epoch", "2", TOMBSTONE_GRACE_SEC="1")
     assert code == 6, stderr
     assert "--without db_g1" in stderr
-    assert east.guard("db_g1")["region"] == "west", "nothing was changed"
+    assert east.guard("db_g1")["region"] == "west", "a refused promotion must change nothing"
     code, _result, stderr = east.region("promote", "--epoch", "2")
-    assert code == 0, "within the grace of one day"
+    assert code == 0, "the replica's lag is within the default grace period of one day"
 
 
 def partition(regions: Regions) -> None:
@@ -149,7 +149,7 @@ def test_a_superseded_region_fences_itself_even_if_its_successor_is_fenced(regio
     wait_for("CP knows", lambda: cp.read("k").code == "fenced", WITHIN_SECONDS)
     wait_for("AP knows", lambda: ap.read("x").code == "fenced", WITHIN_SECONDS)
     wait_for("so do its nodes", lambda: regions.west.states() == ["fenced"] * 3)
-    assert {regions.west.guard(n)["region_epoch"] for n in NAMES} == {"2"}, "the epoch at which the other one served"
+    assert {regions.west.guard(n)["region_epoch"] for n in NAMES} == {"2"}, "west must be fenced at east's epoch"
 
 
 def test_control_an_old_region_fenced_at_a_higher_epoch_does_not_stop_the_active_one(regions: Regions) -> None:
@@ -190,7 +190,7 @@ def test_a_split_brain_at_one_epoch_fences_both_regions_until_an_operator_choose
         assert "open_region.yml" in str(output[0]["cure"])
     wait_for("their nodes too", lambda: regions.west.states() + regions.east.states() == ["fenced"] * 6)
     code, _result, stderr = regions.east.region("unfence", "--epoch", "2", "--confirm", "east")
-    assert (code, "fence --epoch 3, then unfence --epoch 3" in stderr) == (6, True), "or it would close again at once"
+    assert (code, "fence --epoch 3, then unfence --epoch 3" in stderr) == (6, True), "epoch 2 would be fenced again"
     assert regions.east.region("fence", "--epoch", "3", "--reason", "its history stays")[0] == 0
     code, _result, stderr = regions.east.region("unfence", "--epoch", "3")
     assert code == 0, stderr
@@ -236,7 +236,7 @@ def test_repair_neither_lifts_a_fence_nor_takes_over_from_the_active_region(regi
     assert regions.east.region("fence", "--epoch", "4", "--reason", "the other one shall serve")[0] == 0
     code, result = repair(west, "--all", "--confirm", "west")
     assert code == 0, result
-    assert {west.guard(n)["region_epoch"] for n in NAMES} == {"5"}, "above all that was seen"
+    assert {west.guard(n)["region_epoch"] for n in NAMES} == {"5"}, "the new epoch must exceed every known epoch"
 
 
 def test_repair_without_a_quorum_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
@@ -263,7 +263,7 @@ def test_unfencing_above_the_active_region_requires_confirmation(regions: Region
     assert (code, west.states()) == (6, ["fenced"] * 3), stderr
     assert "epoch 2, after this region (epoch 1)" in stderr
     assert east.write("k", "on").status == 200
-    assert west.region("unfence", "--epoch", "3", "--confirm", "west")[0] == 0, "it is a person's to decide"
+    assert west.region("unfence", "--epoch", "3", "--confirm", "west")[0] == 0, "--confirm must override the refusal"
 
 
 def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: Regions) -> None:
@@ -284,7 +284,7 @@ def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: 
     result = east.region("status", LISTEN=listen)[1]
     assert {(n["state"], n["region_epoch"]) for n in result["nodes"].values()} == {("fenced", 2)}
     assert result["epoch"] == 3
-    assert east.region("status")[1]["epoch"] == 2, "control: without an app instance"
+    assert east.region("status")[1]["epoch"] == 2, "control: the nodes alone know only epoch 2"
     regions.fail_over(result["epoch"] + 1)
     assert wait_for("serves", lambda: app.write("k", "v").status == 200)
 
@@ -303,7 +303,7 @@ def test_replication_lag_is_reported_even_if_the_standbys_clock_is_behind(region
     listen = f"127.0.0.1:{app.port}"
     wait_for("shown by status", lambda: lag(LISTEN=listen) > 3)
     wait_for("and by replicate", lambda: pulls.metric('region_replication_lag_seconds{node="db_g1"}') > 3)
-    assert lag() == 0, "control: without an instance, only the clocks count"
+    assert lag() == 0, "control: without an app instance, the clock skew hides the lag"
     over = threading.Event()
 
     def beat() -> None:
@@ -336,10 +336,10 @@ def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions)
     assert east.states() == [""] * 3
     for cable in list(regions.to_west.values())[1:]:
         cable.cut = True
-    assert east.bootstrap()[0] == 6, "one that answers is enough"
+    assert east.bootstrap()[0] == 6, "one reachable node of the active region must block the bootstrap"
     regions.to_west["db_g1"].cut = True
     code, report = east.bootstrap(NETWORK_TIMEOUT_SEC="1")
-    assert (code, report["changed"]) == (0, True), "a first start, with no other region"
+    assert (code, report["changed"]) == (0, True), "bootstrap must proceed if no peer is reachable"
     assert east.states() == ["member"] * 3
 
 
@@ -362,5 +362,5 @@ def test_only_the_first_of_two_blank_regions_can_be_bootstrapped(regions: Region
         for node in region.nodes.values():
             node.client().flushall()
     assert regions.west.bootstrap()[0] == 0
-    assert regions.west.states() == ["member"] * 3, "blank peers are no hindrance"
+    assert regions.west.states() == ["member"] * 3, "blank peers must not block the bootstrap"
     assert regions.east.bootstrap()[0] == 6

@@ -40,7 +40,7 @@ def test_rerunning_completes_the_promotion_once_disk_space_is_freed(regions: Reg
     assert "none is promoted" in words
     assert "a full disk" in words
     assert "run this again" in words
-    assert "-e without=<node>" in words, "as on-call gives it to the runbook"
+    assert "-e without=<node>" in words, "the error must give the runbook's form of the option"
     assert_not_serving(regions.east, app)
     regions.east.nodes[FULL].start()
     code, result, words = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
@@ -54,7 +54,7 @@ def test_a_node_with_a_full_disk_can_be_excluded_from_the_promotion(regions: Reg
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
     assert (code, result) == (6, {"result": "refused"}), stderr
     assert f"--without {FULL}" in stderr
-    assert f"-e without={FULL}" in stderr, "as on-call gives it to the runbook"
+    assert f"-e without={FULL}" in stderr, "the error must give the runbook's form of the option"
     assert_not_serving(regions.east, app)
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--reason", "a drill", "--without", FULL)
     assert code == 0, (result, stderr)

@@ -41,11 +41,11 @@ def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> No
         assert app.read("k").code == "fenced"
         assert app.write("k", "v").code == "fenced"
         assert {app.read("k", token="slow").code for _ in range(10)} == {"fenced"}, "retries are not rate limited"
-    assert regions.east.bootstrap()[0] == 0, "nothing to do on a standby"
+    assert regions.east.bootstrap()[0] == 0, "bootstrap must succeed as a no-op on a standby"
     lag = 'region_replication_lag_seconds{node="db_g1"}'
     wait_for("a heartbeat came through", lambda: replicator.metric(lag) < 5)
     assert replicator.metric('region_replication_link_up{node="db_g1"}') == 1
-    assert beats.metric(lag) != beats.metric(lag), "NaN: it is no replica"
+    assert beats.metric(lag) != beats.metric(lag), "a primary must report its lag as NaN"
     code, result, _stderr = regions.east.region("status")
     assert code == 0
     assert (result["epoch"], result["serving_epoch"]) == (1, 0)
@@ -65,9 +65,9 @@ def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> No
     wait_for("no data", lambda: replicator.metric('region_replication_link_up{node="db_g1"}') == 0)
     result = regions.east.region("status", LISTEN=f"127.0.0.1:{cp.port}")[1]["nodes"]["db_g1"]
     assert (result["link"], result["state"]) == ("down", None)
-    assert 2 < result["lag_seconds"] < 60, "as the instance remembers it"
+    assert 2 < result["lag_seconds"] < 60, "the lag must come from the last heartbeat that the instance saw"
     result = regions.east.region("status")[1]["nodes"]["db_g1"]
-    assert result["lag_seconds"] >= 60, "the worst case, with no known heartbeat"
+    assert result["lag_seconds"] >= 60, "without a known heartbeat, status must report the worst-case lag"
     assert replicator.metric(lag) > 2
     for node in regions.east.nodes.values():
         node.client().config_set("masterauth", PASSWORD)
@@ -75,7 +75,7 @@ def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> No
         cable.cut = False
     regions.in_step()
     breakers = cp.request("GET", "/circuit-breaker").json["nodes"]
-    assert {n["state"] for n in breakers.values()} == {"CLOSED"}, "a replica is an answer, not a failure"
+    assert {n["state"] for n in breakers.values()} == {"CLOSED"}, "replies from replicas must not open a breaker"
     known = 'data_staleness_known{node="db_g2"}'
     wait_for("an AP lag", lambda: beats.metric(known) == 1)
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
@@ -88,7 +88,7 @@ def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> No
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
     wait_for("audited", lambda: events(replicator, "REGION_SETTLED"))
     held = wait_for("replicates", lambda: events(replicator, "REPLICATION_LEASE"))
-    assert held[0]["ts"] >= before, "no lease as a standby"
+    assert held[0]["ts"] >= before, "the replicator must not take its lease before the promotion"
     assert not events(beats, "REGION_PROMOTED")
 
 
@@ -108,7 +108,7 @@ def test_fenced_nodes_reject_requests_until_they_are_unfenced(regions: Regions) 
     app, west = regions.west.run("serve", "cp"), regions.west
     assert app.write("k", "v").status == 200
     west.nodes["db_g3"].client().hset("holdfast:guard", "state", "recovering")
-    assert west.region("fence", "--epoch", "1", "--reason", "x")[0] == 6, "not above the held one"
+    assert west.region("fence", "--epoch", "1", "--reason", "x")[0] == 6, "a fence must require a higher epoch"
     code, result, _stderr = west.region("fence", "--epoch", "3", "--reason", "planned switch")
     assert (code, result["fenced"]) == (0, list(NAMES))
     assert app.write("k", "late").code == "fenced"
@@ -120,11 +120,11 @@ def test_fenced_nodes_reject_requests_until_they_are_unfenced(regions: Regions) 
     assert west.region("unfence", "--epoch", "4")[0] == 6
     regions.cut_regions()
     code, _result, stderr = west.region("unfence", "--epoch", "3")
-    assert (code, "--confirm west" in stderr) == (6, True), "the other region is unreachable"
+    assert (code, "--confirm west" in stderr) == (6, True), "an unreachable peer region must require --confirm"
     regions.cut_regions(False)
     code, _result, stderr = west.region("unfence", "--epoch", "3")
     assert code == 0, stderr
-    assert west.states() == ["member", "member", "recovering"], "a node that was being healed is no member for that"
+    assert west.states() == ["member", "member", "recovering"], "unfence must not make a recovering node a member"
     wait_for("serves", app.ready)
     assert app.write("k", "on").json["version"].startswith("00000003.")
 
@@ -135,7 +135,7 @@ def test_the_old_region_cannot_be_unfenced_after_the_standby_is_promoted(regions
     regions.fail_over(2)
     assert regions.west.region("unfence", "--epoch", "2", "--confirm", "west")[0] == 6
     assert regions.west.states() == ["fenced"] * 3
-    assert regions.east.region("promote", "--epoch", "2")[0] == 0, "again changes nothing"
+    assert regions.east.region("promote", "--epoch", "2")[0] == 0, "repeating the promotion must succeed"
     assert regions.east.region("promote", "--epoch", "3")[0] == 6
 
 
@@ -172,7 +172,7 @@ def test_a_partition_ends_and_the_old_region_fences_itself(regions: Regions) -> 
     for cable in regions.cables.values():
         cable.cut = True
     regions.fail_over(2)
-    assert cp.write("k", "in the dark").status == 200, "it cannot know"
+    assert cp.write("k", "in the dark").status == 200, "the partitioned region cannot see the failover yet"
     regions.cut_regions(False)
     started = time.monotonic()
     wait_for("CP knows", lambda: cp.read("k").code == "fenced", WITHIN_SECONDS)
@@ -296,7 +296,7 @@ def test_a_suspended_command_cannot_unfence_based_on_a_stale_poll(regions: Regio
     code, result, stderr = regions.west.region("unfence", "--epoch", "2", launch=PAUSED, PAUSE_SEC="11", EVENTS="no")
     assert (code, "out of date" in str(result["nodes"])) == (3, True), stderr
     assert regions.west.states() == ["fenced"] * 3
-    assert regions.west.region("unfence", "--epoch", "2")[0] == 0, "run again"
+    assert regions.west.region("unfence", "--epoch", "2")[0] == 0, "a retry without the pause must succeed"
 
 
 def test_a_new_instance_polls_the_other_region_before_its_first_response(
@@ -314,10 +314,10 @@ def test_a_new_instance_polls_the_other_region_before_its_first_response(
     regions.cut_regions(False)
     for cable in regions.to_east.values():
         cable.delay = 0.2
-    assert set(regions.west.states()) == {"member"}, "no process is running to fence them"
+    assert set(regions.west.states()) == {"member"}, "west's nodes must not be fenced yet"
     for mode in ("cp", "ap"):
         app = regions.west.run("serve", mode, NETWORK_TIMEOUT_SEC="3")
-        assert app.write("k", "v").code == "fenced", "its first answer"
+        assert app.write("k", "v").code == "fenced", "even the first request must be rejected"
 
 
 def test_guards_from_a_single_region_deployment_keep_voting_and_get_confirmed(regions: Regions) -> None:

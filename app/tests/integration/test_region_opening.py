@@ -96,14 +96,14 @@ def test_open_rolls_back_an_abandoned_switchover_and_resumes_after_a_kill(region
     assert west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
     regions.detach()
     code, result, stderr = east.region("open", "--confirm", "east")
-    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "the region holds replicas"
+    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "replicas must be promoted, not opened"
     code, result, stderr = west.region("open")
     assert (code, result["why"], result["lost_seconds"], result["epoch"]) == (0, "fenced", 0, 3), stderr
     assert "(planned)" in str(result["lines"])
     cut_off = west.region("open", "--confirm", "west", launch=CUT_OFF, MOVES="4")
     assert cut_off[0] < 0
     assert sorted(west.states()) == ["fenced", "fenced", "member"]
-    assert opened(west, "--epoch", "9")["epoch"] == 3, "that of the first attempt"
+    assert opened(west, "--epoch", "9")["epoch"] == 3, "the retry must reuse the first attempt's epoch"
     assert west.states() == ["member"] * 3
     wait_for("serves", lambda: app.read("k").status == 200)
     guards = [west.guard(n) for n in NAMES]

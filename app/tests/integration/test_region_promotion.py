@@ -45,7 +45,7 @@ def test_a_write_that_reached_only_one_replica_is_readable_after_promotion(regio
     assert (refused.status, refused.code) == (503, "no_quorum"), "the only node with the write is unreachable"
     assert "all nodes are required" in refused.json["error"]["message"]
     wait_for("a write needs a majority only", lambda: app.write("fresh", "1").status == 200)
-    assert app.read("fresh").json["value"] == "1", "a key written since is readable"
+    assert app.read("fresh").json["value"] == "1", "a key written after the promotion must be readable"
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)
     wait_for("all nodes respond", lambda: app.read("k").status == 200)
     assert app.read("k").json["value"] == "new"
@@ -56,7 +56,7 @@ def test_a_write_that_reached_only_one_replica_is_readable_after_promotion(regio
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
     regions.east.nodes["db_g3"].signal(signal.SIGSTOP)
     wait_for("a majority is enough", lambda: app.read("both").status == 200)
-    assert app.read("gone").code == "not_found", "settling brought the delete to the others"
+    assert app.read("gone").code == "not_found", "settling must copy the delete to the other nodes"
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)
 
 
@@ -79,7 +79,7 @@ def test_a_lost_node_can_be_excluded_from_the_promotion(regions: Regions) -> Non
     code, result, stderr = regions.east.region("promote", "--epoch", "2")
     assert code == 6, result
     assert "--without db_g1" in stderr
-    assert regions.east.guard("db_g2")["region"] == "west", "nothing was changed"
+    assert regions.east.guard("db_g2")["region"] == "west", "a refused promotion must change nothing"
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--without", "db_g1", "--without", "db_g2")
     assert code == 6, result
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--without", "db_g1")
@@ -104,7 +104,7 @@ def test_a_node_excluded_from_settling_must_be_wiped_to_rejoin(regions: Regions)
     code, result, stderr = regions.east.region("settle", "--without", "db_g3")
     assert (code, result["settled"]) == (0, ["db_g1", "db_g2"]), stderr
     wait_for("reads again", lambda: app.read("k").status == 200)
-    assert app.read("k").json["value"] == "old", "unreplicated writes of db_g3 are lost, as accepted"
+    assert app.read("k").json["value"] == "old", "excluding db_g3 must discard the write that only it had"
     regions.east.nodes["db_g3"].start()
     regions.east.run("replicate", "ap")
     code, result, stderr = regions.east.region("settle")
@@ -127,7 +127,7 @@ def test_a_node_excluded_after_being_marked_must_be_wiped_to_rejoin(regions: Reg
     code, _result, stderr = east.region("promote", "--epoch", "2", "--without", "db_g3")
     assert code == 0, stderr
     app = east.run("serve", "cp")
-    assert wait_for("serves", lambda: app.read("k").json.get("value")) == "old", "the operator accepted that"
+    assert wait_for("serves", lambda: app.read("k").json.get("value")) == "old", "db_g3's write must be discarded"
     east.nodes["db_g3"].start()
     repair = [loaded(), "-m", "holdfast", "repair", "db_g3"]
     done = subprocess.run(repair, env=east.env("cp"), capture_output=True, text=True, timeout=60)

@@ -62,7 +62,7 @@ def written(app: App, value: str) -> str:
 
 def is_first(app: App) -> None:
     assert app.read("k").json["value"] == "first"
-    assert app.read("deleted").json["value"] == "first", "a delete is undone as well"
+    assert app.read("deleted").json["value"] == "first", "the restore must also undo the delete"
     assert app.read("new").code == "not_found"
 
 
@@ -88,14 +88,14 @@ def test_a_region_restored_between_two_writes_has_only_the_first(east: Restorabl
     answer = ap.read("mine", headers={"X-Session-Token": token})
     assert (answer.code, answer.json["read_your_writes"]) == ("not_found", False)
     for app, mode in ((cp, "cp"), (ap, "ap")):
-        assert written(app, "third") > versions[mode], "a version never goes back"
+        assert written(app, "third") > versions[mode], "versions must keep increasing after a restore"
         assert app.read("k").json["value"] == "third"
     settled(east)
     everywhere(east, "ap:k", "third")
     assert east.holding("second") == []
     assert {east.guard(n)["history"] for n in NAMES} == {"3"}
     assert "restored_to" not in east.guard("db_g1")
-    assert east.adopt(3, "--to", shown(between))["nodes"] == dict.fromkeys(NAMES, "member"), "again: nothing to do"
+    assert east.adopt(3, "--to", shown(between))["nodes"] == dict.fromkeys(NAMES, "member"), "a rerun must succeed"
 
 
 def test_a_node_that_missed_the_restore_must_be_wiped_to_rejoin(east: Restorable) -> None:
@@ -260,7 +260,7 @@ def test_a_region_is_recovered_from_its_replicas_newest_backups_and_an_empty_sta
         standby.extra = [*FAST, f"replicaof 127.0.0.1 {node.port}", "masteruser tester", f"masterauth {PASSWORD}"]
         standby.start(wait=False)
     adopt = ("adopt", "--epoch", "11", "--confirm", "east", "--to")
-    assert east.region(*adopt, "2026-05-01T10:14:59Z")[0] == 6, "the control: a point in time must match every node's"
+    assert east.region(*adopt, "2026-05-01T10:14:59Z")[0] == 6, "control: --to must match each node's restore time"
     code, result, stderr = east.region(*adopt, "newest")
     assert code == 0, (result, stderr)
     east.run("replicate", "ap")

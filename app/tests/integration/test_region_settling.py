@@ -43,7 +43,7 @@ def test_settling_under_load_syncs_all_keys_and_fails_no_request(regions: Region
     with load(app) as seen:
         wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
         wait_for("enough writes", lambda: len(seen["codes"]) > 50)
-    assert set(seen["codes"]) == {"success"}, "settling costs no request"
+    assert set(seen["codes"]) == {"success"}, "no request may fail during settling"
     held = [{k: v for k, v in registers(regions, n).items() if k.startswith(b"cp:old")} for n in NAMES]
     assert len(held[0]) == count
     assert held[0] == held[1] == held[2]
@@ -93,7 +93,7 @@ def test_format_2_data_is_promoted_and_settled(regions: Regions) -> None:
         assert registers(regions, name)[b"cp:promised"] == {b"p": promise.encode()}
     east.nodes["db_g3"].kill()
     items = [{field: written[field] for field in ("key", "version", "expires")} for written in (lock, new)]
-    assert app.request("GET", "/v1/kv").json["items"] == items, "no replicator ran here, so the index was replicated"
+    assert app.request("GET", "/v1/kv").json["items"] == items, "the index must have been replicated from west"
     assert app.kv("GET", "new").body == binary
     renewed = app.kv("PUT", "lock", b"again", headers={"If-Match": f'"{lock["version"]}"'})
     assert renewed.status == 200

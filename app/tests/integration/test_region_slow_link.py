@@ -78,4 +78,4 @@ def test_a_slow_link_raises_the_rpo(regions: Regions, tmp_path: Path) -> None:
     measured, lag = drill(regions, tmp_path / "drill", SLOW)
     assert measured["rpo_seconds"] > 1.0, measured
     assert measured["lost_acked_writes"] > 25, measured
-    assert lag > 1.0, "on-call sees it before"
+    assert lag > 1.0, "the lag must be visible before the failover"

@@ -56,7 +56,7 @@ def test_an_unreachable_standby_adds_no_latency_threads_or_log_lines(regions: Re
         if reply.seconds > 0.5:
             slow.append(reply.seconds)
     assert count > 100
-    assert len(slow) <= 1, f"{slow}: a stall of the machine may cost one, a look at the other region each second many"
+    assert len(slow) <= 1, f"slow requests: {slow}. Only one is tolerated, for a stall of the test machine"
     assert (threads_at_rest(app), threads_at_rest(pulls)) == before
     quiet = [e for e in app.entries()[lines[0] :] if e["stream"] == "log"]
     assert (quiet, pulls.entries()[lines[1] :]) == ([], [])

@@ -94,7 +94,7 @@ def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> 
     assert code == 0, lines
     assert [line["event"] for line in lines][-2:] == ["REPAIR_MEMBER", "REPAIR_FINISHED"]
     assert {line.get("source") for line in lines} >= {"db_g2", "db_g3"}
-    assert set(seen["codes"]) == {"success"}, "the service went on, without one failed write"
+    assert set(seen["codes"]) == {"success"}, "no write may fail during the repair"
     after = guard(cluster, "db_g1")
     assert after["state"] == "member"
     assert int(after["membership_epoch"]) == int(before["membership_epoch"]) + 1
@@ -113,7 +113,7 @@ def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> 
         wait_for("its breaker is closed", lambda n=away: app.metric(f'circuit_breaker_state{{node="{n}"}}') == 0)
     code, lines = repair(cluster, "--all")
     assert (code, lines[0]["heal"], lines[-1]["healed"]) == (0, [], [])
-    assert guard(cluster, "db_g1") == after, "nothing to do: nothing was changed"
+    assert guard(cluster, "db_g1") == after, "a second repair must change nothing"
 
 
 def test_a_killed_repair_succeeds_when_rerun(cluster: Cluster) -> None:
@@ -183,7 +183,7 @@ def test_repair_survives_a_slow_source_and_a_restarted_source(cluster: Cluster) 
         process = subprocess.Popen([*ARGUMENTS, "--all"], env=cluster.env("cp"), stdout=subprocess.PIPE, text=True)
         assert process.stdout is not None
         while '"db_g3"' not in (line := process.stdout.readline()) or "PROGRESS" not in line:
-            assert line, "ended before the second source"
+            assert line, "the repair exited before it reached the second source"
         cluster.nodes["db_g3"].kill()
         cluster.nodes["db_g3"].start()
         process.communicate(timeout=60)
@@ -249,14 +249,14 @@ def test_repair_reports_and_keeps_old_values_that_may_have_been_deleted(cluster:
             cluster.nodes["db_g2"].client().hset("holdfast:cp", "floor", floor)
         code, lines = repair(cluster, "--all", "--confirm", "lab", AUDIT_PSEUDONYMISE="on" if hidden else "off")
         assert code == 0, lines
-        assert all(registers(cluster, n)["cp:doubt"] for n in cluster.nodes), "it stays"
+        assert all(registers(cluster, n)["cp:doubt"] for n in cluster.nodes), "the repair must keep the value"
         return next((x for x in lines if x["event"] == "REPAIR_IN_DOUBT"), {})
 
     app, hidden = cluster.run("serve", "cp"), False
     version = app.write("doubt", "x").json["version"]
     assert app.write("everywhere", "y").status == 200
     wait_for("on all nodes", lambda: all(len(registers(cluster, n)) == 2 for n in cluster.nodes))
-    assert old_disks("") == {}, "nothing was ever collected: nothing is in doubt"
+    assert old_disks("") == {}, "no key is in doubt before the first tombstone collection"
     floor = version[:9] + "f" * 16 + version[25:]
     named = old_disks(floor)
     assert (named["count"], named["first"]) == (1, ["doubt"])
@@ -318,7 +318,7 @@ def test_a_node_with_a_truncated_aof_does_not_start_until_fixed_and_can_then_be_
     aof.write_bytes(aof.read_bytes()[:-700])
     node.start(wait=False)
     assert node.process is not None
-    assert node.process.wait(timeout=60) != 0, "a node with a cut history does not come up by itself"
+    assert node.process.wait(timeout=60) != 0, "a node with a truncated AOF must not start"
     assert app.write("k0", "without it").status == 200
     subprocess.run(["redis-check-aof", "--fix", str(manifest)], input=b"y\n", check=True, capture_output=True)
     node.start()

@@ -183,8 +183,8 @@ def test_flask_and_the_fast_path_behave_identically(paths: Paths) -> None:
             assert len(through_flask.audit) == 1, (method, target)
             assert through_flask.counted, (method, target)
         limited += through_flask.status == 429
-    assert fast > 30, "the table must mostly be simple requests"
-    assert limited >= 2, "the table must reach a limit"
+    assert fast > 30, "most test requests must take the fast path"
+    assert limited >= 2, "the test requests must hit a rate limit"
 
 
 def test_both_paths_report_the_same_health(paths: Paths) -> None:
@@ -207,7 +207,7 @@ def test_both_paths_share_rate_limit_counters(paths: Paths) -> None:
         assert seen.status == 404
     assert paths.by_wsgi(paths.fallback, "GET", "/openapi.json", SLOW, b"").status == 429
     assert paths.by_wsgi(paths.fallback, "GET", "/read/none", SLOW, b"").status == 429
-    assert paths.by_wsgi(paths.flask, "GET", "/openapi.json", SLOW, b"").status == 200, "another app, other counters"
+    assert paths.by_wsgi(paths.flask, "GET", "/openapi.json", SLOW, b"").status == 200, "each app has its own counters"
 
 
 def test_a_plain_flask_route_requires_an_admin_token(paths: Paths) -> None:

@@ -77,7 +77,7 @@ def test_a_session_moves_to_another_zone(cluster: Cluster) -> None:
     wait_for("replicated", lambda: there.read("k", headers=headers).json.get("source") == "db_g2")
     assert honoured(there, "k", headers) is True
     cluster.nodes["db_g1"].kill()
-    assert honoured(there, "k", headers) is True, "the old home is no longer needed"
+    assert honoured(there, "k", headers) is True, "the session must no longer depend on its original node"
 
 
 def test_a_session_whose_record_is_unreachable_reports_no_read_your_writes(cluster: Cluster) -> None:
@@ -128,7 +128,7 @@ def test_new_writes_do_not_restore_read_your_writes_after_a_sessions_node_was_re
     second = app.write("k", "3", headers={"X-Session-Token": token})
     assert honoured(app, "k", {"X-Session-Token": second.headers["X-Session-Token"]}) is False
     fresh = app.write("k", "4")
-    assert honoured(app, "k", cookie_header(cookie(fresh))) is True, "control"
+    assert honoured(app, "k", cookie_header(cookie(fresh))) is True, "control: a new session is honoured"
 
 
 @pytest.mark.parametrize("kind", ["token", "cookie"])
@@ -171,7 +171,7 @@ def test_a_sessions_writes_get_increasing_versions_across_zones(cluster: Cluster
     second = there.write("k", "2", headers=headers)
     assert second.json["acks"] == ["db_g2"]
     above = second.json["version"] > first.json["version"]
-    assert above is (kind != "none"), "the control without a session writes below"
+    assert above is (kind != "none"), "the second version must be higher only within a session"
 
 
 def test_sessions_survive_a_secret_key_rotation_only_if_the_previous_key_is_kept(
@@ -192,4 +192,4 @@ def test_sessions_survive_a_secret_key_rotation_only_if_the_previous_key_is_kept
         assert honoured(apps["abrupt"], "k", headers) is False
     renewed = apps["overlap"].write("k", "2", headers={"X-Session-Token": written.headers["X-Session-Token"]})
     assert honoured(apps["abrupt"], "k", {"X-Session-Token": renewed.headers["X-Session-Token"]}) is True
-    assert honoured(old, "k", {"X-Session-Token": renewed.headers["X-Session-Token"]}) is False, "signed with the new"
+    assert honoured(old, "k", {"X-Session-Token": renewed.headers["X-Session-Token"]}) is False, "must use the new key"

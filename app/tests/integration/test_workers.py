@@ -56,7 +56,7 @@ def test_metrics_are_summed_over_all_workers_and_survive_a_workers_death(cluster
         app.metric(name)
     text = app.request("GET", "/metrics", token=None).body.decode()
     series = [line.rpartition(" ")[0] for line in text.splitlines() if not line.startswith("#")]
-    assert len(series) == len(set(series)), "no series twice"
+    assert len(series) == len(set(series)), "/metrics contains a duplicate series"
     assert "pid=" not in text
     victim = workers(app)[0]
     os.kill(victim, signal.SIGKILL)
@@ -87,7 +87,7 @@ def test_the_shared_directory_is_private_and_removed_at_exit(shared: Cluster) ->
     app = shared.run("serve", "cp", WORKERS="2")
     assert len(shared_directories(app)) == 1
     made = shared_directories(app)[0]
-    assert made.stat().st_mode & 0o077 == 0, "for its own user only"
+    assert made.stat().st_mode & 0o077 == 0, "only the owner may access the directory"
     app.process.terminate()
     assert app.process.wait(timeout=60) == 0
     assert shared_directories(app) == []
@@ -152,7 +152,7 @@ def test_a_fragmented_body_is_stored_only_when_complete(app: App) -> None:
         assert connection.recv(65536).startswith(b"HTTP/1.1 200 ")
         connection.sendall(b"POST /write/pieces HTTP/1.1\r\n" + AUTHORIZED + b"Content-Length: 4\r\n\r\n12")
         time.sleep(0.05)
-    assert app.read("pieces").json["value"] == "abcd", "a client that left midway has written nothing"
+    assert app.read("pieces").json["value"] == "abcd", "an incomplete body must not be stored"
 
 
 def test_idle_connections_do_not_delay_shutdown(shared: Cluster) -> None:
@@ -224,7 +224,7 @@ def test_slow_and_idle_clients_are_cut_off(shared: Cluster) -> None:
         unfinished = b"POST /write/k HTTP/1.1\r\n" + AUTHORIZED + b"Content-Length: 9\r\n\r\nabc"
         for slow in (b"", b"GET /read/k HT", unfinished):
             assert 0.9 < seconds_until_closed(slow) < 15, slow
-        assert 1.9 < seconds_until_closed(READ) < 15, "kept for KEEPALIVE_SEC, not for REQUEST_SEC"
+        assert 1.9 < seconds_until_closed(READ) < 15, "an idle connection must stay open for KEEPALIVE_SEC"
     finally:
         process.terminate()
         process.wait(timeout=60)

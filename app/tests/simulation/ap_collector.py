@@ -26,7 +26,7 @@ class ApCollector(Process):
         events.at(events.random.uniform(20, 50), self._next)
 
     def _next(self) -> None:
-        """Scan a random node directly, without simulating the messages."""
+        """Start the next batch with the old tombstones of a random node. The scan bypasses the simulated network."""
         node = self.nodes[self.events.random.choice(tuple(self.nodes))]
         rows = node.old_tombstones(self.grace) if node.up else ()
         if not rows:

@@ -1,4 +1,4 @@
-"""A simulated AP node. It models the ap_*.lua scripts, runs one at a time, and fsyncs before every reply."""
+"""A simulated AP node. Its methods model the ap_*.lua scripts: each runs atomically and is fsynced before the reply."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Entry:
     key: str
     version: str
     value: str | None
-    #: The future-dated versions of this key that restamps have replaced, with this entry or an earlier one.
+    #: This key's future-dated versions that `holdfast parked restamp` has replaced so far.
     replaces: frozenset[str] = frozenset()
 
 
@@ -69,7 +69,7 @@ def kind(value: str | None) -> str:
 
 
 def content(value: str | None) -> tuple[bytes, bytes]:
-    """The kind and value in their stored form."""
+    """Return (kind, value) as the bytes that a real node would store."""
     return kind(value).encode(), (value or "").encode()
 
 
@@ -78,7 +78,7 @@ def newer(one: str, other: str) -> bool:
 
 
 class Refused(Exception):
-    """The guard, cursor or mark is not the expected one."""
+    """A call failed, usually because the node's guard, replication cursor or collection mark had changed."""
 
 
 class ApNode:
@@ -96,10 +96,10 @@ class ApNode:
         self._syncing = False
         #: For each key, the highest version that this node has garbage-collected.
         self.dropped: dict[str, str] = {}
-        #: The tombstones that a collector sent here.
+        #: The (key, version) of each tombstone that a collector sent to this node.
         self.sent: set[tuple[str, str]] = set()
-        #: This node's highest clock reading reported to a collector, and an error message if a value was collected
-        #: before it expired.
+        #: ``inspected_ms`` is the highest clock reading that this node has reported to a collector. ``problem`` is set
+        #: to an error message if a value is collected before it expires.
         self.inspected_ms, self.problem = 0, ""
 
     def clock(self) -> int:
@@ -107,7 +107,7 @@ class ApNode:
         return 1_000_000 + int(self._events.now * 10) + self.offset
 
     def handle(self, call: Callable[[ApNode], Any], answer: Callable[[Any], None]) -> None:
-        """Reply with the result of ``call``, or a Refused. There is no reply if the node is down before the fsync."""
+        """Run ``call``, and pass its result or Refused error to ``answer`` after the fsync. A crash drops the reply."""
         if not self.up:
             return
         try:
@@ -156,7 +156,7 @@ class ApNode:
         return version, m.sequence, m.incarnation
 
     def _mint(self, key: str, milliseconds: int, counter: int) -> str:
-        """Mint the next version after the given HLC, skipping any that a restamp replaced."""
+        """Return the next version after the given hybrid logical clock time, skipping versions replaced by restamps."""
         while True:
             counter += 1
             version = str(Version(self.epoch, milliseconds, counter, self.name))
@@ -192,7 +192,7 @@ class ApNode:
         return m.incarnation, m.sequence, m.peers.get(reader, ""), entries
 
     def scan(self) -> tuple[str, int, int, list[Entry]]:
-        """Read all values and parked entries at once. Only the CP simulation models paging and restarts mid-scan."""
+        """Return (incarnation, sequence number, boot count, all stored and parked entries), without paging."""
         m = self.memory
         entries = [Entry(0, k, v, x, r) for (v, k), (x, r) in m.parked.items()]
         return m.incarnation, m.sequence, self.boot, entries + self.lookup(m.values)
@@ -207,7 +207,7 @@ class ApNode:
         return [e for e in self.scan()[3] if Version.parse(e.version).milliseconds > limit]
 
     def restamp(self, incarnation: str, rows: list[Entry], reuse: bool) -> list[tuple[str, str, str, int]]:
-        """Restamp ``rows`` and return (key, replaced version, new version, sequence) for each.
+        """Give the future-dated ``rows`` new versions. Return (key, old version, new version, sequence) for each.
 
         ``reuse`` is a negative control that keeps the old versions.
         """
@@ -264,8 +264,8 @@ class ApNode:
     ) -> int:
         """Merge entries from ``origin``, and return how many changed a key.
 
-        ``expected`` must match the stored replication cursor. A page of a full merge passes '*' instead, and is refused
-        if this node's collection mark no longer equals ``mark``.
+        Raise Refused unless ``expected`` equals the stored replication cursor. A full merge passes '*' to skip that
+        check, and is refused instead if this node's garbage collection mark no longer equals ``mark``.
         """
         m = self.memory
         if m.incarnation != incarnation:
@@ -351,7 +351,7 @@ class ApNode:
         return Done()
 
     def purge(self, incarnation: str, floor: str, record: str, origins: list[str]) -> int:
-        """Remove all entries with a version up to ``floor`` at once. Only the CP simulation models paging."""
+        """Remove every entry whose version is at most ``floor``, and return how many keys were removed."""
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")

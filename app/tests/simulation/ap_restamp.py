@@ -77,7 +77,7 @@ class RestampOperator(Process):
             where.setdefault((key, replaced), []).append((version, origin, incarnation, sequence))
 
     def came_back(self, key: str, held: str, cut_after: dict[tuple[str, str], int]) -> bool:
-        """Whether ``held`` was replaced by a confirmed restamp that no data loss has undone."""
+        """Whether version ``held`` should be gone: a confirmed restamp replaced it, and that restamp was not lost."""
         return any(
             sequence <= cut_after.get((origin, incarnation), 1 << 60)
             for _version, origin, incarnation, sequence in self.confirmed.get((key, held), ())
@@ -86,7 +86,7 @@ class RestampOperator(Process):
     def covered(self, key: str, version: str, held: str, seen: frozenset[str] = frozenset()) -> bool:
         """Whether version ``held`` is at least as new as ``version``, allowing for restamps.
 
-        If ``version`` or a later version of the key was restamped, it is enough for ``held`` to cover the replacement.
+        If a restamp replaced ``version`` or a later version of the key, compare ``held`` with the replacement too.
         """
         if not newer(version, held):
             return True

@@ -18,14 +18,14 @@ from holdfast.ap.positions import Position, unmet
 from holdfast.ap.sessions import Session
 from holdfast.versions import Version
 
-#: Busy keys are written constantly; calm keys rarely, so that their tombstones can age.
+#: Busy keys are written constantly. Calm keys are written rarely, so their tombstones get old enough to be collected.
 BUSY_KEYS, CALM_KEYS = ("x", "y", "z", "w"), ("a", "b", "c", "d", "e", "f")
 KEYS = BUSY_KEYS + CALM_KEYS
 LENGTH = 400.0
 PAUSE = (200.0, 330.0)
 LEAST_OPERATIONS, LEAST_FAULTS = 25, 5
 INJECTED = ("crash", "partition", "clock jumps", "lag", "older data", "blank")
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "cursors kept across a new incarnation": (10, 100),
     "gaps not noticed": (14, 200),
@@ -43,14 +43,14 @@ CONTROLS = {
     "tombstones sent for expired values": (0, 300),
     "expired by one clock": (1042, 6000),
 }
-#: The negative controls that need expiring values. All others run without TTLs, because drawing TTLs would change the
-#: histories of their known seeds.
+#: The negative controls that need expiring values. The other controls run without TTLs, because the extra random draws
+#: would stop their seeds in CONTROLS from reproducing the bug.
 EXPIRY_CONTROLS = frozenset({"tombstones sent for expired values", "expired by one clock"})
 TTLS_MS = (None, None, 100, 400, 1500)
-#: Each seed draws one optional feature from this list. Most get neither, because both features use digests, whose long
-#: grace period prevents tombstone collection.
+#: Each seed picks at random whether to simulate digest repairs, restamps or neither. Most seeds pick neither, because
+#: both features need a long grace period, which prevents tombstone collection.
 MIX = ("digests",) * 3 + ("restamp",) * 3 + ("neither",) * 14
-#: The optional feature from MIX that each of these negative controls needs.
+#: The feature (digest repairs or restamps) that must be simulated to expose each of these negative controls.
 PARTS = {
     "digests without tombstones": "digests",
     "restamp under the old version": "restamp",
@@ -69,7 +69,7 @@ class Result:
 
     @property
     def large_faults(self) -> int:
-        """The number of injected faults that took effect, excluding their consequences and single-message faults."""
+        """Count the injected faults that took effect. Side effects and lost or delayed messages are not counted."""
         return sum(self.faults[kind] for kind in INJECTED)
 
     @property
@@ -106,10 +106,10 @@ class ApWorld:
             ApCollector(f"collect{i}", self.nodes, events, self.network, controls)
             for i in range(2 if self.random.random() < 0.3 else 1)
         ]
-        # Negative controls that are not in PARTS run without digests, whose repairs would hide the injected bug.
+        # A negative control runs without digest repair unless PARTS requires it: repairs would hide the injected bug.
         part = part or next((PARTS.get(c, "neither") for c in controls), self.random.choice(MIX))
-        # Restamps need digests too. A write that lost to a future-dated version may be newer than that version's
-        # replacement, and only the digests bring it back.
+        # Restamps need digest repair too. A node discards a write if it holds a future-dated version of the key. After
+        # a restamp lowers that version, the discarded write may be the newest, and only digest repair resends it.
         compares = part != "neither"
         self.digests = [Digests(n, self.nodes, events, self.network, controls) for n in self.names if compares]
         self.damages = part == "digests"
@@ -125,7 +125,7 @@ class ApWorld:
         self.cut_after: dict[tuple[str, str], int] = {}
         self.snapshots: list[tuple[str, State]] = []
         self.fresh = self.values = 0
-        #: In half of the seeds faults pause for a while, so that tombstones are collected before the next ones.
+        #: Half of the seeds pause fault injection mid-run, so that later faults follow a tombstone collection.
         self.pauses, self.paused, self.slow = self.random.random() < 0.5, False, 0.0
         self.length = LENGTH + (PAUSE[1] - PAUSE[0] if self.pauses else 0.0)
         self.over = False
@@ -323,7 +323,7 @@ class ApWorld:
             self.events.at(self.random.uniform(16, 40), self._heal, name, state.incarnation)
 
     def _lose(self, name: str, left: State) -> None:
-        """Mark writes from the node's earlier incarnations as lost if no node has them once its data is ``left``."""
+        """Mark writes from ``name``'s earlier incarnations as lost if resetting it to ``left`` drops the last copy."""
         states = [left] + [n.memory for n in self.nodes.values() if n.name != name]
         for write in self.acknowledged:
             if write.origin == name and write.incarnation != self.nodes[name].memory.incarnation:
@@ -362,7 +362,7 @@ class ApWorld:
             rows = entries
             need((yield name, lambda n, o=origin, rows=rows: n.apply(incarnation, o, "*", "", rows, mine.mark)))
             position = str(Position(theirs, head, now))
-            # A refusal is fine: it means that the zone's replicator finished first.
+            # Ignore a refusal: it means that the zone's replicator has already advanced this cursor.
             yield name, lambda n, o=origin, p=position: n.apply(incarnation, o, record, p, [])
         need((yield name, lambda n: n.settle(incarnation, known)))
 
@@ -375,7 +375,7 @@ class ApWorld:
         self.result.repairs += 1
 
     def _close(self, origin: str, name: str, incarnation: str) -> Procedure:
-        """Stop ``origin`` from applying any more entries of the lost incarnation."""
+        """Stop node ``origin`` from applying in-flight entries that node ``name`` wrote before it lost its data."""
         if "cut history not closed" in self.controls:
             return
         theirs, _now, peers = need((yield origin, ApNode.status))
@@ -403,7 +403,7 @@ class ApWorld:
         if self.damages:  # damage one last key after the nodes have converged
             self.events.at(90.0, self._damage_now)
         self.events.run(self.events.now + 150.0 + more + max(0, latest - clock) / 10)
-        # Also wait for future-dated entries that were still in flight above.
+        # Future-dated entries that arrived during that run may still be parked. Wait until the clocks pass them too.
         late = [Version.parse(version).milliseconds for n in self.nodes.values() for version, _ in n.memory.parked]
         if late:
             clock = next(iter(self.nodes.values())).clock()
@@ -441,6 +441,6 @@ class ApWorld:
         return None
 
     def _visible(self, node: ApNode) -> dict[str, tuple[str, str | None]]:
-        """The node's entries, without tombstones and expired values whose collection has started on any node."""
+        """Return the node's entries, omitting tombstones and expired values that any node has already collected."""
         held = {k: (v, x) for k, (v, x) in node.memory.values.items() if x is not None or newer(v, self._dropped(k))}
         return {k: (v, x) for k, (v, x) in held.items() if not deadline(x) or v != self._dropped(k)}

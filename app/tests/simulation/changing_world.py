@@ -1,7 +1,7 @@
 """One seeded history of a region that grows from three nodes to five and shrinks again, under all CpWorld faults.
 
-Operators change their goal, get killed and run concurrently. One collector is unaware of the change. Some keys are
-written only once, because a later write would mask a lost one.
+Operators change the target membership, get killed and run concurrently. One tombstone collector keeps the original list
+of three nodes. Some keys are written only once, because a later write would mask a lost one.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ CHANGING = frozenset(FIVE[3:])
 #: The event counted when a run ends in a state that needs manual repair: a node stopped voting during a membership
 #: change, so neither the old nor the new members have a majority (docs/limits.md).
 LAST_RESORT = "left to repair --all --confirm"
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "two nodes at once": (59, 500),
     "next node before the keys are level": (59, 500),
@@ -145,7 +145,7 @@ class ChangingWorld(CpWorld):
         self.events.at(self.random.uniform(80, 220), self._write_once)
 
     def _may_lose_disk(self) -> list:
-        """Allow only one lost disk at a time, since five nodes may be about to become three."""
+        """Return the nodes that may lose their disk. Allow one loss at a time, since five nodes may shrink to three."""
         records = {self.nodes[n].guard.nodes for n in self.operator.members() if self.nodes[n].guard}
         return [] if self.operator.not_voting() or len(records) > 1 else list(self.nodes.values())
 
@@ -159,7 +159,7 @@ class ChangingWorld(CpWorld):
                 break
 
     def _final_reads(self) -> None:
-        """Read each key through every majority. Start with the emptiest, because read repair would hide a loss."""
+        """Read each key from every majority. Start with the one with the fewest keys, or read repair hides a loss."""
         reader, members = self.instances[0], self.operator.members()
         majorities = sorted(
             combinations(members, majority(members)), key=lambda some: sum(len(self.nodes[n].registers) for n in some)

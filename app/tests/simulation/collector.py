@@ -15,7 +15,7 @@ ROUND_TIMEOUT = 15.0
 
 
 class Collector(Instance):
-    """Collects the tombstones found on its zone's node. It is killed at random, which leaves its locks on the nodes."""
+    """Collects the tombstones on its zone's node. The collector is killed at random, leaving its locks held."""
 
     def __init__(
         self,

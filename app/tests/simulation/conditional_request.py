@@ -161,7 +161,7 @@ class Request(Operation):
 
     def _finish(self, decision):
         if "retries ignore the lineage" in self.controls and decision.verdict is Verdict.NO_QUORUM:
-            # Report an unknown outcome, so that this negative control fails only by applying a write twice.
+            # Report UNKNOWN instead, so that the only violation this negative control causes is a write applied twice.
             decision = replace(decision, verdict=Verdict.UNKNOWN)
         self.decision = decision
         if self.proposer:
@@ -180,7 +180,7 @@ class Request(Operation):
 
 
 class Listing(Operation):
-    """A request for one page of a key listing. Keys that would need a separate read are skipped."""
+    """A request for one page of a key listing. Unlike the real service, it does not re-read undecided keys."""
 
     def __init__(self, instance: Instance, wanted: Range, done: Callable[[Listing], None]) -> None:
         self.wanted = wanted

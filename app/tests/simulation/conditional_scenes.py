@@ -69,7 +69,7 @@ class Scene(ConditionalWorld):
         return self.held
 
     def deliver(self, held: list, to: str, then: str = "") -> None:
-        """Deliver held stores to the nodes ``to``. Later requests reach the nodes ``then`` (default: the same)."""
+        """Deliver the delayed stores ``held`` to the nodes ``to``. Retries reach ``then``, which defaults to ``to``."""
         self._reaching(then or to)
         for node, action, args in held:
             if node[1] in to:
@@ -100,7 +100,7 @@ def rejected_on_a_minority_write(scene: Scene) -> None:
 def promiser_is_repaired(scene: Scene) -> None:
     """A node promises a ballot, then is wiped and repaired.
 
-    It must not complete a slow write that the ballot missed.
+    The repair must restore the promise, or the node would help to commit a delayed write that the ballot never saw.
     """
     scene.op("w", "012")
     slow = scene.op("w", "012 - 2")
@@ -114,9 +114,9 @@ def promiser_is_repaired(scene: Scene) -> None:
 
 
 def promiser_leaves(scene: Scene) -> None:
-    """Two of three nodes promise a ballot after their data was copied to a joining fourth node.
+    """Node n3 joins. After the data has been copied to n3, nodes n0 and n1 promise a ballot, and then n0 leaves.
 
-    One of the two then leaves, and a slow write reaches the two nodes that never saw the ballot.
+    A delayed write then reaches n2 and n3. They form a majority, but neither took part in the ballot.
     """
     three = scene.names[:3]
     for name, node in scene.nodes.items():
@@ -159,7 +159,7 @@ def tombstone_is_collected_under_a_ballot(scene: Scene) -> None:
 
 
 def listed_under_a_ballot(scene: Scene) -> None:
-    """A delete that a ballot did not see is collected, and the key is listed before that ballot's stores arrive."""
+    """While a compare-and-set's stores are delayed, its key is deleted, garbage-collected and then listed."""
     scene.op("w", "012")
     delete = scene.op("d", "012 - -")
     swap = scene.op("c", "012 012 -")
@@ -172,9 +172,9 @@ def listed_under_a_ballot(scene: Scene) -> None:
 
 
 def blocked_write_joins_a_queue(scene: Scene) -> None:
-    """A plain write with a high tag reaches only one node, where a promise blocks it, and joins the key's queue.
+    """An unconditional write with a high tag reaches only n2, where a promise blocks it. It is retried in a ballot.
 
-    The queue's ballots reach only the other two nodes, so they never see that tag.
+    That ballot reaches only n0 and n1, which never saw the high tag, but must still choose a higher one.
     """
     scene.one_worker = True
     scene.op("w", "012")
@@ -202,7 +202,7 @@ def member_times_out_under_a_ballot(scene: Scene) -> None:
 
 
 def applied_write_is_collected(scene: Scene) -> None:
-    """A conditional write is read, deleted and collected before a majority acknowledges it. Its retry finds no key."""
+    """A conditional write reaches one node. Before it is retried, its value is read, deleted and garbage-collected."""
     scene.op("w", "012")
     swap = scene.op("c", "012 012 0")
     scene.op("r", "01")
@@ -211,7 +211,7 @@ def applied_write_is_collected(scene: Scene) -> None:
     scene.deliver(swap, "12")
 
 
-#: Negative control -> (schedule, number of nodes).
+#: For each negative control: (the scene function that exposes it, the number of nodes).
 SCENES = {
     "412 without a store": (rejected_on_a_minority_write, 3),
     "repair without promises": (promiser_is_repaired, 3),

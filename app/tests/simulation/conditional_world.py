@@ -1,7 +1,7 @@
 """Seeded histories in data format 2: conditional writes, expiry and listings mixed with plain operations.
 
-They run among the faults of CpWorld, among the membership changes of ChangingWorld, and through a promotion or restore.
-One node's clock may be wrong.
+Every world here injects CpWorld's faults. Subclasses add contention, membership changes, or a promotion or restore. One
+node's clock may be wrong.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class ConditionalWorld(CpWorld):
         rnd = self.random
         self.mix, self.keys, self.ttls = rnd.choice(MIXES), KEYS[: rnd.randint(1, 3)], rnd.choice((0, 0.3, 0.8))
         self.wrong_clock = rnd.choice(list(self.nodes.values())).clock_error = rnd.choice((0, 0, -40, 40, 400))
-        #: By key: the version and value that clients have last seen.
+        #: For each key, the (version, value) that a client saw most recently.
         self.known: dict[str, tuple[str, str]] = {}
         self.versions: dict[str, str] = {}
         self.events.at(30.0, self._sweep)
@@ -152,9 +152,9 @@ class ConditionalWorld(CpWorld):
 
 
 class ConditionalHotWorld(ConditionalWorld):
-    """Adds clients on a single key, so that most rounds serve several requests.
+    """A world with extra clients, all on one key, so that most protocol rounds serve several requests.
 
-    Loses fewer messages, so more finish.
+    The network drops and delays fewer messages, so that more requests finish.
     """
 
     def run(self) -> Result:
@@ -208,8 +208,8 @@ class ConditionalPromotedWorld(ConditionalWorld):
         history, promoted_at, left = self.history[key], self.promoted_at, self.left[key]
         if self.how == "planned move":
             return [history]
-        # A write that spans the promotion belongs to the history of its version's epoch. Without a version, it may
-        # belong to either. Other operations that span the promotion prove nothing and are dropped.
+        # Split the history at the promotion. A write in flight at that time is assigned by the epoch of its version, or
+        # to both parts if its version is unknown. Other operations in flight prove nothing and are dropped.
         before, after = [], [Op(-2, -1, "write", left.value, version=kinds.parse(left.kind).version(left.tag))]
         for op in history:
             if op.start < promoted_at and op.end > promoted_at and op.kind == "write" and not op.version:
@@ -230,7 +230,7 @@ WORLDS = {
     "conditional-changing": ConditionalChangingWorld,
     "conditional-promoted": ConditionalPromotedWorld,
 }
-#: Negative controls: (world, a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "writes ignore promises": ("conditional", 15, 500),
     "reads ignore promises": ("conditional", 22, 1000),

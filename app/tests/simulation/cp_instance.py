@@ -1,7 +1,7 @@
 """A simulated CP app instance: its view of the guards and its running operations.
 
-It mirrors cp/service.py on the same pure code. It snapshots the voters per attempt, sends stores to nodes under repair,
-retries once after a guard change, and stores the same tag again after an epoch raise.
+Like cp/service.py, it fixes the set of voters for each attempt and also sends stores to nodes under repair. It retries
+a request once if a guard changed. A write interrupted by a new membership epoch is resent with the same tag.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 
 DEADLINE = 100.0
 POLL_INTERVAL = 10.0
-#: How long requests may wait to be grouped (nodes/group.py).
+#: How long a request may wait to be batched with others for the same node, as in nodes/group.py.
 GROUP_DELAY = 3.0
 
 
@@ -51,7 +51,7 @@ class Instance:
         #: A dict serves as an ordered set. The order of a real set would differ between runs of the same seed.
         self.running: dict[Operation, None] = {}
         self.clock_error = 0
-        #: Whether to group requests. Off for negative controls: it would change the histories of their known seeds.
+        #: Whether to batch requests. Off for negative controls, whose recorded seeds only reproduce without batching.
         self.groups = not controls
         self._start()
 
@@ -149,7 +149,7 @@ class Instance:
 
 
 def _distribute(answers: tuple[Callable[[StepReply], None], ...], reply: StepReply | tuple[StepReply, ...]) -> None:
-    """Give each group member its own reply, or the failure of the whole call."""
+    """Pass each batched request's reply to its callback. If the whole call failed, pass the failure to every one."""
     each = reply if isinstance(reply, tuple) else (reply,) * len(answers)
     for answer, one in zip(answers, each, strict=True):
         answer(one)

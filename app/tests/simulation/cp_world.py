@@ -20,9 +20,9 @@ from holdfast.nodes.guard import MEMBER, RECOVERING, Guard, recorded
 REGION = "lab"
 KEYS = ("x", "y", "z")
 LENGTH = 420.0
-#: The minimum completed operations and faults for a seed to count as busy. Faults of single messages do not count.
+#: A seed counts as busy if it has at least this many operations and faults. Lost or delayed messages do not count.
 LEAST_OPERATIONS, LEAST_FAULTS = 20, 5
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "one-node reads": (0, 50),
     "repeated tags": (20, 50),
@@ -48,7 +48,7 @@ class Result:
 
     @property
     def large_faults(self) -> int:
-        """The number of faults that took effect, excluding single-message faults."""
+        """Count the faults that took effect. Lost or delayed messages are not counted."""
         return sum(count for kind, count in self.faults.items() if not kind.startswith("message"))
 
     @property
@@ -118,9 +118,9 @@ class CpWorld:
             self._record(operation)
             self.events.at(rnd.expovariate(0.25), self._client, number)
 
-        # Negative controls never use ``everywhere``: it would change the histories of their known seeds.
+        # Negative controls never read from all voters (``everywhere``), or their recorded seeds would not reproduce.
         operation = instance.operate(key, kind, value, done, everywhere=draw < 0.1 and not self.controls)
-        if not operation.over:  # a restart drops reads without calling done, so check on the client later
+        if not operation.over:  # an instance restart drops reads without calling done(), so revive the client later
             self.events.at(130.0, self._revive, operation, number)
 
     def _revive(self, operation: Operation, number: int) -> None:
@@ -283,9 +283,9 @@ class CpWorld:
         reader.operate(key, "read", None, self._record)
 
     def _check_with_collection(self, key: str, history: list[Op]) -> str | None:
-        """Check a history in which a read that found no key may have seen a delete whose tombstone was collected.
+        """Check a key's history, allowing for garbage-collected tombstones. Return the violation, or None.
 
-        For each such read, try the latest delete collected before it started, and every delete collected while it ran.
+        A read that found no key may have seen the last delete collected before it began, or any collected while it ran.
         """
         drops = sorted((tag, at) for (k, tag), at in self.events.dropped.items() if k == key)
         choices: list[list[Op]] = []

@@ -7,7 +7,7 @@ from dataclasses import replace
 from cp_instance import Instance
 from cp_world import CpWorld, Result
 
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {"nodes have no record of each other": (4, 50)}
 
 

@@ -1,4 +1,4 @@
-"""The simulated world's clock, network and randomness. One seed gives one history, always the same."""
+"""The simulated world's clock, network and randomness. The same seed always produces the same history."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Events:
         self.faults: Counter[str] = Counter()
         self._armed: dict[tuple[str, Any], ArmedFault] = {}
         self.seen: Counter[str] = Counter()
-        #: (key, tag) of each collected tombstone and when the first node dropped it.
+        #: Maps each collected tombstone's (key, tag) to the time when a node first dropped it.
         self.dropped: dict[tuple[str, str], float] = {}
         self._queue: list[tuple[float, int, Callable[..., None], tuple[Any, ...]]] = []
         self._count = 0

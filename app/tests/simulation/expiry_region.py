@@ -1,7 +1,7 @@
 """A region for expiry_world.py. It runs each production procedure to completion in one step, on simulated nodes.
 
-The other worlds interleave these procedures message by message. This one instead simulates hours of operation, with
-replicas and backups of different ages.
+The other simulations interleave procedures message by message. Skipping that makes it cheap to simulate hours of
+operation, with replicas and backups of different ages.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ NAMES = ("a", "b", "c")
 
 @dataclass(frozen=True)
 class Snapshot:
-    """A replica's state, or a backup."""
+    """A copy of one node's data at the time ``at_ms``. It represents a replica or a backup."""
 
     at_ms: int
     guard: Guard
@@ -56,7 +56,7 @@ class Region:
             self.ap[node].epoch = epoch
         self.up, self.writers = set(NAMES), WriterIds("0" * 16)
         self.horizon_ms = 0
-        #: A node that looks healthy, and misses most CP requests.
+        #: The name of a node that appears healthy but misses most CP requests, or "" for none.
         self.lossy = ""
 
     def now(self) -> int:

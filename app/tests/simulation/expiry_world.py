@@ -28,7 +28,7 @@ STEP, STEPS, CALM_STEPS = 3 * MINUTE, 110, 45
 #: The maximum age difference between backups that the recovery runbook merges.
 RECOVERY = 15 * MINUTE
 MODES, KEYS = ("cp", "ap"), tuple(f"k{number}" for number in range(30))
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "no seal": (0, 500),
     "AP lag ignored": (0, 500),
@@ -49,7 +49,7 @@ class ExpiryWorld:
         #: The active faults: kind -> (affected node, end time).
         self.faults: dict[str, tuple[str, float]] = {}
         self.checkpoints: list[Checkpoint] = []
-        #: By mode and key: the last version that was collected, and when.
+        #: Maps (mode, key) to (the last garbage-collected version, the time of that collection).
         self.collected: dict[tuple[str, str], tuple[str, float]] = {}
         #: The old region and the keys written since the failover. Used when the two regions are compared.
         self.old: Region | None = None
@@ -153,8 +153,7 @@ class ExpiryWorld:
         self._rehearse("promotion", self.replicas)
         recent = {n: next(c for c in self.backups[n] if c.at_ms >= region.now() - RECOVERY) for n in NAMES}
         self._rehearse("recovery", recent | {node: self.backups[node][-1]})
-        # Also try backups of any age, although the runbook would not choose them. Omit those that check_horizon
-        # rejects.
+        # Also rebuild from backups of any age, which the runbook would not choose, unless check_horizon rejects them.
         copies = {n: self.random.choice(self.backups[n]) for n in NAMES}
         refused = frozenset() if "old backups merged" in self.controls else _refused(copies)
         self._rehearse("adoption", {n: copy for n, copy in copies.items() if n not in refused})

@@ -1,6 +1,6 @@
 """Clients contend for one key in a default deployment: three zones, each with a node and two workers.
 
-The real ``CpService`` runs on greenlets, with simulated nodes and time. Time is in seconds, and computing takes none.
+The real ``CpService`` runs on greenlets, with simulated nodes and a simulated clock in seconds. CPU time is ignored.
 """
 
 from __future__ import annotations
@@ -63,7 +63,7 @@ class HotKeyWorld:
         self.counts, self.read_seconds = Counter(), []
 
     def run(self, *clients) -> list:
-        """Run these functions concurrently. Returns what each has returned or raised."""
+        """Run the functions ``clients`` concurrently, and return each one's result or exception."""
         events, results = self.events, {}
         clock = SimpleNamespace(monotonic=lambda: events.now, time_ns=lambda: int(events.now * 1e9), sleep=self.sleep)
         replacements = {
@@ -114,7 +114,7 @@ class HotKeyWorld:
         self.events.at(one_way(), arrive)
 
     def contend(self, work, clients: int, seconds: float) -> HotKeyWorld:
-        """Each client repeats ``work``, while one extra client only reads."""
+        """Run ``clients`` clients that repeat ``work`` for ``seconds``, plus one that measures read latency."""
         self.run(lambda: self.workers[0].write(KEY, b"0") if work is not lock else None)
         self.until = self.events.now + seconds
 

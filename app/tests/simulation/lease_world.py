@@ -64,7 +64,7 @@ class World:
         self.west = {n: replace(node, role="replica", saved_role="replica") for n, node in self.east.items()}
         self.cut: set[tuple[str, str]] = set()
         self.claimed_at = self.opened_at = float("inf")
-        #: Hosts whose agent dies for good between the two steps of detaching.
+        #: Hosts whose agent dies permanently after saving its node's new role, but before detaching the replica.
         self.dying = NAMES[1:] if self.random.random() < 0.2 else ()
         self.slow = self.random.choice((0.02, 0.1, 0.3))
 
@@ -147,7 +147,7 @@ class World:
                 yield 0.5
 
     def perform(self, region: str, steps, host: str = ""):
-        """Runs a procedure, which may be refused or killed at any step."""
+        """Run the procedure ``steps`` with random delays. It may be refused or killed at any step."""
         result = None
         with suppress(RegionRefused, StopIteration):
             while self.random.random() > 0.02:

@@ -1,7 +1,7 @@
 """A simulated node that models the Lua scripts and ``appendfsync always``, one command at a time.
 
-Each script checks the guard and the tag atomically. A reply is sent once all earlier writes are on disk. A crash loses
-a suffix of the unsynced writes.
+Each script checks the guard and the tag atomically. A reply is sent once all earlier writes are on disk. A crash may
+lose the most recent unsynced writes.
 """
 
 from __future__ import annotations
@@ -126,7 +126,7 @@ class SimNode:
                 answer(reply)
 
     def crash(self) -> None:
-        """Stop, losing a random suffix of the unsynced writes."""
+        """Stop the node, and lose a random number of its most recent unsynced writes."""
         self.up = False
         kept = self._events.random.randint(0, len(self._undo))
         if kept < len(self._undo):

@@ -24,7 +24,7 @@ from holdfast.settings import LEASED, TOMBSTONE_GRACE_SEC
 
 DETECTION_SEC, DEADLINE_SEC, RPO_SEC = 6, 27, 300
 WEST = SimpleNamespace(region="west", tombstone_grace_sec=TOMBSTONE_GRACE_SEC, changing=())
-#: Negative controls: (the check that must fail, a seed to try first).
+#: For each negative control: (the check that must fail, a seed to try first).
 CONTROLS = {
     "no report": ("liveness", 2),
     "report read from replicas only": ("liveness", 32),

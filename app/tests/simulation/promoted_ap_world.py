@@ -15,16 +15,16 @@ from holdfast.ap.sessions import Session
 
 WHEN = (100.0, 180.0)
 KEPT = 12
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {"copies under their old incarnation": (9, 100), "dead incarnation forgotten": (183, 400)}
 
 
 class PromotedApWorld(ApWorld):
-    """An ApWorld with one promotion, which resets each node to one of its recent disk states, kept in ``copies``."""
+    """An ApWorld with one promotion, which resets each node to a recent snapshot of its disk from ``copies``."""
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         super().__init__(seed, controls, trace, part="neither")
-        for collector in self.collectors:  # disable collection: a replica that missed one cannot be promoted
+        for collector in self.collectors:  # disable collection, which would make lagging replicas unfit to promote
             collector.grace = 1 << 60
         self.copies: dict[str, list[State]] = {n: [] for n in self.names}
         self.new_sessions: set[int] = set()
@@ -39,7 +39,7 @@ class PromotedApWorld(ApWorld):
         return result
 
     def _client(self, number: int, session: Session, *more: Any) -> None:
-        """Half of the clients start a new session after the promotion."""
+        """Run a client's next operation. Half of the clients start a new session after the promotion."""
         if number in self.new_sessions:
             self.new_sessions.discard(number)
             session, more = Session(), ({}, (0, 0))

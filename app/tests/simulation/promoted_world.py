@@ -1,7 +1,7 @@
-"""One seeded history of a region whose lagging replicas were just promoted and now settle.
+"""One seeded CP history that starts just after lagging replicas were promoted, before they are synced ("settled").
 
-A key's initial value is the largest tag on any node. The register must be linearizable from that value on; reading
-anything older means a lost write or a stale read.
+A key's initial value is the one with the highest tag on any node. The history must be linearizable from that value on;
+reading anything older means a lost write or a stale read.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from holdfast.repair.plan import Steps
 from holdfast.versions import TOMBSTONE, VALUE, Tag
 
 EPOCH = 2
-#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
+#: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "majority reads after a promotion": (0, 60),
     "settled without copying": (14, 300),
@@ -56,7 +56,7 @@ class PromotedWorld(CpWorld):
         self.operator.retire()
         self.operator = Settler(REGION, self.nodes, self.events, self.network, controls)
         for collector in self.collectors:
-            collector.over = True  # collection is off in this world
+            collector.over = True  # disable tombstone collection
         for number, key in enumerate(KEYS):
             self._fill(key, number, rnd.randint(1, 4))
 

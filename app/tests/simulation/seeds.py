@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 BATCH = 50
-#: The base number of busy seeds. Each world runs a fraction, such as 60 % for CP and 25 % for AP.
-#: For a quick run during development, set SIMULATION_SEEDS=300.
+#: The base number of busy seeds. Each simulation runs a fraction of this number, such as 60% for CP and 25% for AP. For
+#: a quick run during development, set SIMULATION_SEEDS=300.
 WANTED = int(os.environ.get("SIMULATION_SEEDS", "10000"))
 
 
@@ -100,9 +100,9 @@ def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), lim
 
 
 def find_violation(world: str, run: Run, control: str, known: int, limit: int) -> tuple[int, str]:
-    """Return a seed that exposes the negative control, and its report. Fails if none of ``limit`` seeds does.
+    """Return (seed, report) for a seed that exposes the negative control. Fail if none of ``limit`` seeds does.
 
-    Tries ``known`` first, and searches only if a code change has altered that seed's history.
+    Try the seed ``known`` first, and search only if it no longer produces a violation.
     """
     controls = frozenset({control})
     if problem := run(known, controls).problem:

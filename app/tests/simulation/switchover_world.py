@@ -37,7 +37,7 @@ class World:
         self.names = [f"db_g{n}" for n in range(self.random.choice((3, 3, 4, 5)))]
         self.old = {n: Status(True, guard=Guard(MEMBER, "west", n, 1, 1, n), keys=0) for n in self.names}
         self.new = {n: replace(node, role="replica", link="up") for n, node in self.old.items()}
-        # Some replicas catch up just as the workers give up on them.
+        # Stall the last replica in some seeds, either permanently or until about when the workers time out.
         self.stalled_until = {self.names[-1]: self.random.choice((0, 0, self.random.uniform(9, 11), END_SEC))}
         self.loss = 0 if connected else self.random.choice((0, 0.05, 0.2))
         self.now, self.late, self.promoted_by, self.problem = 0.0, [], "", ""

@@ -15,7 +15,7 @@ def test_an_abandoned_request_never_overwrites_a_later_write() -> None:
     for kind in FAULTS:
         assert total.faults[kind] > total.busy, f"{kind} hardly ever took effect"
     for what in ("late request refused", "written twice"):
-        assert total.seen[what] > total.busy, f"{what}: hardly ever"
+        assert total.seen[what] > total.busy, f"{what}: too rare in these seeds"
     print(total, dict(total.seen))
 
 

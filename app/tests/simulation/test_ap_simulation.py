@@ -35,7 +35,7 @@ def test_every_history_converges_and_keeps_the_ap_guarantees() -> None:
     ):
         assert total.faults[kind] > total.busy / 100, f"{kind} hardly ever took effect"
     for what in ("collection", "collection afterwards", "tombstone sent again", "expired value collected"):
-        assert total.seen[what] > total.busy / 10, f"{what}: hardly ever"
+        assert total.seen[what] > total.busy / 10, f"{what}: too rare in these seeds"
     for kind in ("restamp", "digest repair", "expired value copied"):
         assert total.seen[kind] > total.busy / 100, f"{kind} hardly ever took effect"
     print(total, dict(total.seen))

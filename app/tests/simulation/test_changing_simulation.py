@@ -15,8 +15,8 @@ from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import SwapGuard
 
-#: Run at least 150 seeds. About one in 500 ends in LAST_RESORT, and with 100 seeds or fewer a single such seed would
-#: exceed the test's limit of 1%.
+#: Run at least 150 seeds. About one seed in 500 ends up needing manual repair (LAST_RESORT). With 100 seeds or fewer, a
+#: single such seed would exceed the test's limit of 1%.
 CHANGING_WANTED = max(150, WANTED * 5 // 100)
 
 

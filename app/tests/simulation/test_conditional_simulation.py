@@ -9,7 +9,7 @@ from conditional_scenes import SCENES, play
 from conditional_world import CONTROLS, run
 from seeds import WANTED, explain, find_violation, run_seeds
 
-#: Seeds per world. A short run needs few, because the scripted schedules cover the rare races.
+#: The number of seeds per world. A short run needs few, because conditional_scenes.py covers the rare races.
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
 #: Events that must occur more than once per ten seeds in every world. PER_WORLD adds events for individual worlds.
 EVERYWHERE = (
@@ -28,7 +28,7 @@ PER_WORLD = {
 def test_every_history_is_linearizable_with_growing_versions(world: str) -> None:
     total = run_seeds(partial(run, world), SEEDS)
     assert not total.problems, explain(world, total)
-    assert total.quiet < total.busy * 2, "too quiet: faults and operations must take place"
+    assert total.quiet < total.busy * 2, "too many seeds had too few operations or faults"
     for what in (*EVERYWHERE, *PER_WORLD[world]):
         assert total.seen[what] > total.busy / 10, what
     print(total, dict(total.seen))

@@ -28,7 +28,7 @@ def test_every_history_is_linearizable_and_every_node_is_repaired() -> None:
     assert total.busy >= CP_WANTED
     assert total.least_operations >= LEAST_OPERATIONS
     assert total.least_faults >= LEAST_FAULTS
-    assert total.quiet < total.busy / 10, "too quiet: faults and operations must take place"
+    assert total.quiet < total.busy / 10, "too many seeds had too few operations or faults"
     assert total.operations > total.busy * 40
     assert total.repairs > total.busy
     for kind in (
@@ -77,7 +77,7 @@ def test_the_printed_command_reproduces_a_failing_seed() -> None:
     assert problem.partition(": ")[2] in done.stdout
     assert "FAULT" in done.stdout
     fine = subprocess.run([*arguments[:-1]], cwd=root, capture_output=True, text=True)
-    assert fine.returncode == 0, "the same seed passes without the control"
+    assert fine.returncode == 0, "the same seed must pass without the negative control"
 
 
 def test_a_fault_counts_only_once_it_takes_effect() -> None:

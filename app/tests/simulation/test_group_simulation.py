@@ -25,7 +25,7 @@ def guard(node: str, membership: int) -> Guard:
 
 
 class World:
-    """A write reaches only ``a``. While its other stores are in flight, ``a`` loses its disk and is repaired."""
+    """A write is stored only on node ``a``, which is wiped and repaired while the other stores are in flight."""
 
     def __init__(self) -> None:
         self.events = Events(1)
@@ -67,7 +67,7 @@ class World:
         self.write.on_deadline()
 
     def read(self) -> str | None:
-        """Read from the majority ``a`` and ``c``."""
+        """Read the key from nodes ``a`` and ``c``, which form a majority."""
         read = Read(NAMES)
         sent = read.start()
         for name in ("a", "c"):
@@ -84,4 +84,4 @@ def test_a_store_under_an_old_guard_is_refused_unless_wrongly_grouped_under_the_
     world.late(mixed)
     assert world.write.decision is not None
     assert world.write.decision.verdict is verdict
-    assert world.read() is None, "which loses it, if it was acknowledged"
+    assert world.read() is None, "the read must miss the write, which shows that acknowledging it is unsafe"

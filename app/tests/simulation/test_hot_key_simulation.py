@@ -67,7 +67,7 @@ def world_with_a_key(round_trip=0.03, dead_proposer=False):
     for node in world.nodes.values():
         node.registers[KEY] = Register(str(Tag(1, 1, "0" * 28)), "v", b"old")
         if dead_proposer:
-            node.promises[KEY] = str(Tag(1, 2**50, "0" * 28))  # from a fast clock, so it never looks old
+            node.promises[KEY] = str(Tag(1, 2**50, "0" * 28))  # future-dated, so the promise never looks stale
     return world, world.workers[0]
 
 

@@ -21,7 +21,7 @@ def test_the_old_region_stops_before_the_new_one_starts() -> None:
         seen.update(set(+world.seen))
     faults = ("witness wiped", "node restore", "dr_follow")
     for event in ("acknowledged", "opened", "off", "armed", "switch spread", *faults):
-        assert seen[event] > SEEDS / 10, f"too quiet: {seen}"
+        assert seen[event] > SEEDS / 10, f"an event is too rare in these seeds: {seen}"
 
 
 @pytest.mark.parametrize("control", CONTROLS)
@@ -39,7 +39,7 @@ def test_one_region_serves_under_one_way_partitions() -> None:
         assert not world.problem, f"seed {seed}: {world.problem}"
         seen.update(set(+world.seen))
     for event in ("no_lease", "no_heartbeat", "opened", "east serves", "fenced", "nodes restarted"):
-        assert seen[event] > SEEDS / 20, f"too quiet: {seen}"
+        assert seen[event] > SEEDS / 20, f"an event is too rare in these seeds: {seen}"
 
 
 @pytest.mark.parametrize("control", DETECTION_CONTROLS)

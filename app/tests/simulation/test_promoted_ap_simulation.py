@@ -14,7 +14,7 @@ def test_a_promotion_keeps_replicated_writes_and_session_guarantees() -> None:
     assert not total.problems, explain("promoted-ap", total)
     assert total.busy >= PROMOTED_AP_WANTED
     assert total.quiet < total.busy / 10
-    assert total.faults["promotion"] > total.busy * 2, "three nodes in most seeds"
+    assert total.faults["promotion"] > total.busy * 2, "most seeds must promote all three nodes"
     assert total.seen["a copy that lagged"] > total.busy
     assert total.seen["sessions checked after a promotion"] > total.busy * 2
     for kind in ("crash", "partition", "lag", "blank", "older data", "clock jumps"):

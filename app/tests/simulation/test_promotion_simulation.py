@@ -13,7 +13,7 @@ def test_a_write_on_only_one_promoted_replica_is_never_lost_or_missed() -> None:
     total = run_seeds(run, PROMOTED_WANTED)
     assert not total.problems, explain("promoted", total)
     assert total.busy >= PROMOTED_WANTED
-    assert total.quiet < total.busy, "too quiet: faults and operations must take place"
+    assert total.quiet < total.busy, "too many seeds had too few operations or faults"
     assert total.repairs > total.busy / 2, "most regions must have been settled under load"
     for kind in ("dies before settling", "dies", "crash", "pause", "lag", "partition", "repair killed"):
         assert total.faults[kind] > total.busy / 100, f"{kind} hardly ever took effect"

@@ -44,7 +44,7 @@ def test_failure_reasons_are_reported_until_the_breaker_closes() -> None:
     for reason in ["timeout"] * 60 + ["connect"] * 4:
         breaker.record(False, 0.0, reason)
         breaker.record(True, 0.0)
-    assert breaker.status(0.0).reasons == {"timeout": 5}, "once it is open nothing more is sent"
+    assert breaker.status(0.0).reasons == {"timeout": 5}, "failures must not be counted after the breaker opens"
     assert breaker.take_trial(2.0)
     breaker.record_trial(False, 2.0, "auth")
     assert breaker.status(2.0).reasons == {"timeout": 5, "auth": 1}
@@ -62,7 +62,7 @@ def test_an_open_breaker_allows_one_trial_per_interval_and_closes_on_success() -
     assert breaker.take_trial(3.0)
     assert breaker.state is State.HALF_OPEN
     assert not breaker.take_trial(3.0), "one trial at a time"
-    assert not breaker.allows(), "traffic is not the trial"
+    assert not breaker.allows(), "a half-open breaker must block ordinary requests"
     breaker.record_trial(False, 3.1, "timeout")
     assert breaker.state is State.OPEN
     assert breaker.status(3.1).next_probe == 5.1
@@ -94,7 +94,7 @@ def test_forced_open_blocks_all_calls_until_the_override_expires() -> None:
     assert (breaker.state, breaker.allows()) == (State.OPEN, False)
     assert breaker.status(5.0).since == 1.0
     assert breaker.status(5.0).forced
-    assert not breaker.take_trial(9.0), "no trial either"
+    assert not breaker.take_trial(9.0), "a forced-open breaker must also block trial calls"
     breaker.expire(10.9)
     assert not breaker.allows()
     breaker.expire(11.0)
@@ -108,8 +108,8 @@ def test_forced_closed_allows_failing_calls_until_the_override_expires() -> None
     for i in range(20):
         breaker.record(False, i * 0.1, "timeout")
         assert breaker.allows()
-    assert changes == [(State.CLOSED, State.OPEN)], "the automatic state opened"
-    assert breaker.take_trial(10.0), "trials continue"
+    assert changes == [(State.CLOSED, State.OPEN)], "the underlying state must still change to OPEN"
+    assert breaker.take_trial(10.0), "trial calls must continue during the override"
     breaker.record_trial(False, 10.1, "timeout")
     breaker.expire(60.0)
     assert (breaker.state, breaker.allows()) == (State.OPEN, False)
@@ -125,6 +125,6 @@ def test_a_trial_is_due_immediately_after_a_forced_open_is_released() -> None:
     breaker.force(State.CLOSED, 50.0, 60.0)
     breaker.force(State.OPEN, 51.0, 52.0)
     breaker.expire(52.0)
-    assert breaker.state is State.HALF_OPEN, "the newer force held, and ended"
+    assert breaker.state is State.HALF_OPEN, "the second override must replace the first, then expire"
     with pytest.raises(ValueError, match="OPEN or CLOSED"):
         breaker.force(State.HALF_OPEN, 1.0, 2.0)

@@ -22,7 +22,7 @@ def at(**ahead: float) -> dict[str, Reading]:
 @pytest.mark.parametrize("asker", [-5000, 0, 12345])
 def test_the_offset_of_a_node_does_not_depend_on_the_callers_clock(asker: int) -> None:
     assert offset("n1", at(n1=1000 - asker, n2=-asker, n3=-asker), DRIFT) == 1000
-    assert offset("n2", at(n1=1000 - asker, n2=-asker, n3=10 - asker), DRIFT) is None, "the others disagree"
+    assert offset("n2", at(n1=1000 - asker, n2=-asker, n3=10 - asker), DRIFT) is None, "the reference clocks disagree"
 
 
 def test_a_reading_is_taken_in_the_middle_of_the_round_trip() -> None:
@@ -43,12 +43,12 @@ def test_one_slow_reply_does_not_shorten_deadlines_unless_the_clock_was_set_back
 
 
 def test_the_offset_is_unknown_without_two_precise_and_agreeing_references() -> None:
-    assert offset("n1", at(n1=9000, n2=0), DRIFT) is None, "one other clock proves nothing"
-    assert offset("n1", at(n2=0, n3=0), DRIFT) is None, "it did not answer"
+    assert offset("n1", at(n1=9000, n2=0), DRIFT) is None, "one reference clock is not enough"
+    assert offset("n1", at(n2=0, n3=0), DRIFT) is None, "n1 has no clock reading"
     slow = at(n1=9000, n2=0) | {"n3": Reading(0, 400)}
     assert offset("n1", slow, DRIFT) is None, "a slow reading is too imprecise"
     assert offset("n1", at(n1=0, n2=-4000, n3=4000), DRIFT) is None
-    assert offset("n1", at(n1=0, n2=0, n3=1, n4=4000, n5=4001), DRIFT) is None, "two against two"
+    assert offset("n1", at(n1=0, n2=0, n3=1, n4=4000, n5=4001), DRIFT) is None, "the references are split evenly"
 
 
 def test_one_bad_reference_clock_does_not_affect_the_offset() -> None:

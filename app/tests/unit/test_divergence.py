@@ -56,14 +56,14 @@ def test_a_tombstone_differs_from_a_value_of_the_same_version() -> None:
 
 def test_different_values_under_one_version_have_different_hashes_and_ranks() -> None:
     assert entry_hash(b"k", b"1", b"v", b"a") != entry_hash(b"k", b"1", b"v", b"b")
-    assert rank(b"d", b"") > max(rank(b"v", b"%d" % i) for i in range(100)), "no delete comes undone"
+    assert rank(b"d", b"") > max(rank(b"v", b"%d" % i) for i in range(100)), "a tombstone must outrank every value"
     assert rank(b"v", b"a") != rank(b"v", b"b")
 
 
 def test_pages_stay_small_whatever_the_size_of_values() -> None:
     assert page_keys(1, 100) == 2
     assert page_keys(200, 20_000) == 200
-    assert page_keys(200, 200 << 20) == 1, "a megabyte each: one at a time"
+    assert page_keys(200, 200 << 20) == 1, "1 MiB values must be fetched one at a time"
     assert page_keys(40, divergence.PAGE_BYTES * 4) == 10
     assert page_keys(1, 1 << 20) == 1
 
@@ -80,7 +80,7 @@ def test_a_digest_round_trips_and_other_formats_are_rejected() -> None:
     assert Digest.unpack(made.pack()) == made
     assert Digest.unpack(b"inc " + b"x" * 17) is None
     assert Digest.unpack(b"") is None
-    assert Digest.unpack(made.pack().replace(b" 2 ", b" ", 1)) is None, "one made before values were hashed"
+    assert Digest.unpack(made.pack().replace(b" 2 ", b" ", 1)) is None, "the older digest format must be rejected"
 
 
 def test_digest_cycles_follow_the_clock_and_are_skipped_when_scans_are_slow() -> None:
@@ -117,12 +117,12 @@ def test_a_missing_entry_is_not_repaired_while_replication_may_still_deliver_it(
         return due(entry, "n1", cutoff, positions, up | {"n2": answering}, lag)
 
     assert judged(1_009_000)
-    assert not judged(1_001_000), "caught up before the cutoff: its backlog is on the way"
+    assert not judged(1_001_000), "replication is only lagging and may still deliver the entry"
     assert judged(cutoff - divergence.STALLED_MS - 1), "replication has stalled: repair from another node"
-    assert not judged(None), "the first full merge will bring it"
+    assert not judged(None), "the first full merge will deliver the entry"
     assert judged(None, answering=False)
-    assert due(version(1, "n1"), "n1", cutoff, {}, up, lag), "the node's own lost entry"
-    assert due(version(1, "gone"), "n1", cutoff, {}, up, lag), "a node that is no longer configured"
+    assert due(version(1, "n1"), "n1", cutoff, {}, up, lag), "a node's own entry is never replicated back to it"
+    assert due(version(1, "gone"), "n1", cutoff, {}, up, lag), "an entry from a removed node must be repaired"
 
 
 def busy(seed: int, lag_ms: int, look_at_cursor: bool) -> int:

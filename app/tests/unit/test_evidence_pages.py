@@ -96,7 +96,7 @@ def test_markup_in_a_record_is_escaped(tmp_path: Path) -> None:
     source = (tmp_path / "d/report.html").read_text()
     page = Page(source)
     page.check()
-    assert "<script>alert(1)</script>" in page.shown, "it is shown, as text"
+    assert "<script>alert(1)</script>" in page.shown, "the markup must be displayed as text"
     assert page.shown.count("onerror=alert(1)") >= 12
     assert not set(source) & set("\u202e\x00")
 
@@ -136,7 +136,7 @@ def test_a_report_shows_the_verdict_results_timeline_and_phases(tmp_path: Path) 
     assert 'class="gap"' in source
     assert 'class="behind"' in source
     assert 'class="lost"' in source
-    assert "http" not in re.sub(r"http-equiv", "", source), "it names nothing outside itself"
+    assert "http" not in re.sub(r"http-equiv", "", source), "the report must contain no external URL"
     assert source.count("<desc") == source.count("timeline wide") + source.count("timeline narrow")
 
 
@@ -182,9 +182,9 @@ def test_the_index_lists_all_runs_newest_first_including_broken_ones(tmp_path: P
     assert "record.json is missing" in table
     assert "not valid JSON" in table
     assert "Drills: 4, passed: 2. Other runs: 1. Unreadable records: 2." in page.shown
-    assert source.count('class="trend"') == 4, "RTO and RPO of two runbooks"
+    assert source.count('class="trend"') == 4, "expected an RTO and an RPO chart for each of two runbooks"
     assert source.count('class="target"') == 4
-    assert source.count("dot-failed") == 2 + 1, "one failed drill, in two pictures; and the style"
+    assert source.count("dot-failed") == 2 + 1, "expected one failed drill in two charts, plus the CSS rule"
 
 
 def values(lines: str) -> dict[str, float]:
@@ -214,7 +214,7 @@ def test_metrics_report_the_latest_passed_drill_and_any_later_failure(tmp_path: 
         'holdfast_drill_last_run_timestamp_seconds{runbook="dr_failback"}': first - 25 + 4 * 86400,
         "holdfast_drill_broken_records": 2,
     }
-    assert oct(out.stat().st_mode & 0o777) == "0o644", "the exporter is another user"
+    assert oct(out.stat().st_mode & 0o777) == "0o644", "the exporter runs as another user and must read the file"
     for line in out.read_text().splitlines():
         assert re.fullmatch(r'# (HELP|TYPE) \w+ .+|\w+(\{runbook="\w+"\})? [\d.]+', line), line
 

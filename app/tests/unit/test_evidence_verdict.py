@@ -37,7 +37,7 @@ def test_a_drill_within_its_targets_passes_with_the_expected_rto(tmp_path: Path)
     assert result["rto_seconds"] == pytest.approx(6.01)
     assert (result["rpo_seconds"], result["lost_acked_writes"], result["lost_acked_after_fault"]) == (0, 0, 0)
     assert result["refused_seconds"] == pytest.approx(16.01 - 9.01), (
-        "from the last acknowledged before to the first after"
+        "the outage must span the gap between acknowledged writes"
     )
     assert result["measurement"]["moment_is"] == "fault"
     assert result["facts"]["fencing"] == "edges closed", "the runbook's facts are kept"
@@ -49,7 +49,7 @@ def test_writes_lost_before_and_after_the_fault_are_counted_separately(tmp_path:
     assert code == 0, "an RPO of 4 s is within 300 s"
     assert (result["lost_acked_writes"], result["lost_acked_after_fault"]) == (2, 1)
     assert result["rpo_seconds"] == pytest.approx(10 - 6.01)
-    assert result["rto_seconds"] == pytest.approx(6.01), "16 survived"
+    assert result["rto_seconds"] == pytest.approx(6.01), "the outage must end at write 16, which was not lost"
 
 
 def test_an_acknowledged_write_that_was_lost_does_not_end_an_outage(tmp_path: Path) -> None:
@@ -74,7 +74,7 @@ def test_a_missed_target_fails(tmp_path: Path, targets: dict[str, float], reason
     assert (code, result["verdict"], result["measured"]) == (3, "failed", True)
     assert result["reasons"] == [reason]
     met = {name: limit + 2 for name, limit in targets.items()}
-    assert run_report(write(tmp_path / "e", record(targets=met), lines))[0] == 0, "control: within it"
+    assert run_report(write(tmp_path / "e", record(targets=met), lines))[0] == 0, "control: looser targets are met"
 
 
 def test_a_missed_goal_is_shown_but_does_not_fail_the_drill(tmp_path: Path) -> None:
@@ -128,7 +128,7 @@ def test_rto_is_that_of_the_last_client_to_recover(tmp_path: Path) -> None:
 def test_an_outage_that_lasts_to_the_end_fails_regardless_of_the_target(tmp_path: Path) -> None:
     code, result = run_report(write(tmp_path / "d", record(), good(gap=(10, 99))))
     assert (code, result["verdict"], result["measured"]) == (3, "failed", True)
-    assert result["rto_seconds"] == pytest.approx(20), "a lower bound: from 10 to the begin of the last write at 30"
+    assert result["rto_seconds"] == pytest.approx(20), "the RTO must run from the fault (10 s) to the last write (30 s)"
     assert result["reasons"] == ["CP: some clients had not recovered when the probe ended"]
     assert "at least 20 s" in (tmp_path / "d/report.html").read_text()
 
@@ -167,7 +167,7 @@ def test_a_planned_switchover_is_measured_from_the_switch_phase(tmp_path: Path) 
         result = record(runbook="dr_failback", fault=fault)
         code, result = run_report(write(tmp_path / f"d{number}", result, good(gap=(13, 15))))
         assert code == 0
-        assert result["rto_seconds"] == pytest.approx(3.0), "12.01 to 15.01"
+        assert result["rto_seconds"] == pytest.approx(3.0), "the outage lasts from 12.01 s to 15.01 s"
         assert result["refused_seconds"] == pytest.approx(3.0)
         assert "longest write outage" in (tmp_path / f"d{number}/report.html").read_text().lower()
 
@@ -180,13 +180,13 @@ def test_several_switch_plays_count_as_one_phase(tmp_path: Path) -> None:
     assert result["reasons"] == ["not measured: the probe ended 3.0 s too early to observe the outcome"]
     phases[2]["ended"] = at(29)
     _, result = run_report(write(tmp_path / "e", record(phases=phases, fault=None), good(gap=(13, 16))))
-    assert result["rto_seconds"] == pytest.approx(4.0), "from 12.01 to 16.01"
+    assert result["rto_seconds"] == pytest.approx(4.0), "the outage lasts from 12.01 s to 16.01 s"
 
 
 def test_the_write_outage_is_zero_when_no_write_failed(tmp_path: Path) -> None:
     _, result = run_report(write(tmp_path / "d", record(), good(gap=(99, 99))))
     assert result["refused_seconds"] == 0
-    assert result["rto_seconds"] == pytest.approx(1.0), "the interval of the writer is the resolution"
+    assert result["rto_seconds"] == pytest.approx(1.0), "the measured RTO cannot be below the write interval"
 
 
 @pytest.mark.parametrize("verdict", ["failed", "interrupted"])

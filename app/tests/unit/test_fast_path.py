@@ -30,7 +30,7 @@ def fully_parsed(data: bytes) -> tuple[str, str, dict[str, str], bytes, bytes, b
     request = next(parser)
     body = request.body.read()
     headers = {name.lower(): value for name, value in request.headers}
-    assert len(headers) == len(request.headers), "repeated headers are not simple"
+    assert len(headers) == len(request.headers), "the fast path must not accept repeated headers"
     return request.method, request.uri, headers, body, parser.unreader.take_buffered(), not request.should_close()
 
 

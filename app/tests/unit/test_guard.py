@@ -67,7 +67,7 @@ def test_an_unreachable_node_does_not_hide_an_epoch_raise() -> None:
     guard_book = book(guard("a", 1, 2), guard("b"), guard("c"))
     assert not guard_book.raising(lambda _: True), "b and c can serve"
     assert guard_book.raising(lambda node: node != "c")
-    assert not guard_book.raising(lambda node: node == "a"), "no raise gives this one a majority"
+    assert not guard_book.raising(lambda node: node == "a"), "with only a reachable, no epoch raise can give a quorum"
 
 
 def test_a_recovering_node_is_sent_stores_only_in_the_current_region_epoch() -> None:
@@ -162,7 +162,7 @@ def test_a_split_brain_closes_both_regions_until_one_has_a_higher_epoch() -> Non
     other = book(*(guard(n, 2) for n in NODES))
     other.learn_shared_epoch(2)
     other.learn_peer_epoch(3)
-    assert (other.withheld(), other.usable("a")) == ("fenced", None), "decided, for the other one"
+    assert (other.withheld(), other.usable("a")) == ("fenced", None), "the region with the lower epoch must be fenced"
     for node in NODES:
         guard_book.learn(node, guard(node, 3, 1, FENCED))
     assert guard_book.withheld() == "fenced"

@@ -146,7 +146,7 @@ def test_a_split_brain_and_a_missing_standby_are_reported() -> None:
     closed = {"state": FENCED, "fenced_from": MEMBER, "fenced_epoch": 1}
     both = [{node: primary(node, region, 2, **closed) for node in NAMES} for region in ("west", "east")]  # type: ignore[arg-type]
     [closed] = diagnose_west(*both)[1].values()
-    assert closed.code == "TwoRegionsAtOneEpoch", "and after both have closed for that"
+    assert closed.code == "TwoRegionsAtOneEpoch", "the split brain must still be reported after both regions are fenced"
     assert DRY_RUN.format("open_region", "<that region>") in closed.next
     old = {node: primary(node, "east", 2, FENCED, fenced_from=MEMBER, fenced_epoch=1) for node in NAMES}
     after = {node: primary(node, "west", 2, PROMOTED) for node in NAMES}
@@ -176,19 +176,19 @@ def test_without_an_active_region_the_matching_runbook_is_suggested() -> None:
     [alone] = diagnose(RegionView("west", closed, HOSTS, alone=True), RegionView("", {}, {}))[1]
     assert alone.next == DRY_RUN.format("open_region", "west")
     _summary, by_code = diagnose_west(closed, gone)
-    assert list(by_code) == ["RegionUnseen"], "it may serve"
-    assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), "it has no replica to promote"
+    assert list(by_code) == ["RegionUnseen"], "the unreachable region may be active"
+    assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), "west has no replica to promote"
     begun = {**EAST, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)}
     assert diagnose_west(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
     assert list(diagnose_west(WEST, gone)[1]) == ["RegionUnseen"], (
-        "a standby that is lost is one finding, not one for each node"
+        "a lost standby must produce one finding, not one per node"
     )
 
 
 def test_a_disconnected_replica_is_reported_unless_its_primary_is_down() -> None:
     late = replace(copy("a"), link="down", heartbeat_ms=1_000, clock_ms=43_000)
     assert not diagnose_west(WEST | {"a": AWAY}, EAST | {"a": late})[1].keys() & {"StandbyBehind a"}, (
-        "its primary is down"
+        "a replica must not be reported as lagging while its primary is down"
     )
     summary, by_code = diagnose_west(WEST, EAST | {"a": late, "b": AWAY})
     assert "1 of 3" in summary
@@ -205,7 +205,7 @@ def test_an_alert_and_a_direct_check_of_one_problem_are_deduplicated() -> None:
     assert deduplicate([pending]) == []
     assert [finding.since for finding in deduplicate([direct, pending])] == [30.0]
     late_zones = [replace(alert, code="HighStaleness", labels=direct.labels | {"zone": zone}) for zone in "bc"]
-    assert len(deduplicate(late_zones)) == 2, "each zone is behind that node"
+    assert len(deduplicate(late_zones)) == 2, "alerts for different zones must stay separate"
     assert [finding.code for finding in deduplicate([replace(alert, code="ConnectionFailures"), direct])] == [
         "NodeDown"
     ]
@@ -359,7 +359,7 @@ def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Sta
 def test_a_lost_region_suppresses_only_the_alerts_that_it_causes() -> None:
     disk = alert("DiskFills", region="west", instance="w1")
     assert without_symptoms([*EAST_IS_OFF, disk], {}) == [EAST_IS_OFF[0], disk]
-    assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "it is only cut off"
+    assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "east is partitioned, not lost"
     pending = [replace(EAST_IS_OFF[0], confirmed=False), *EAST_IS_OFF[1:]]
     assert without_symptoms(pending, {}) == pending
 

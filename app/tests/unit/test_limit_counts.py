@@ -67,7 +67,7 @@ def test_two_processes_see_each_others_counts() -> None:
     one, two = make(nodes), make(nodes)
     assert [one.add("x", 3600) for _ in range(3)] == [1, 2, 3]
     assert one.sync()
-    assert two.add("x", 3600) == 1, "nothing known before the first exchange"
+    assert two.add("x", 3600) == 1, "a process knows only its own count before its first sync"
     assert two.sync()
     assert two.add("x", 3600) == 5
     assert two.add("y", 3600) == 1
@@ -80,10 +80,10 @@ def test_a_lost_answer_counts_nothing_twice_and_another_node_takes_over() -> Non
     nodes.lose_answers = True
     assert not one.sync()
     nodes.lose_answers = False
-    assert one.sync(), "sent again, to a node that is not avoided"
+    assert one.sync(), "the retry must succeed on another node"
     two.add("x", 3600)
     two.sync()
-    assert known(two, "x") in (1, 11), "each counter has one process's count once"
+    assert known(two, "x") in (1, 11), "the first process's 10 requests must not be counted twice"
     first = choose(two._counts["x"].key, list(nodes.names))
     assert first is not None
     nodes.down = {first}
@@ -150,7 +150,7 @@ def test_a_backward_clock_step_does_not_extend_a_window(clocks: Clocks) -> None:
         counts.sync()
     left = one.ends("x") - clocks.wall
     clocks.step(-7 * 3600)
-    assert one.ends("x") - clocks.wall == pytest.approx(left), "Retry-After stays true"
+    assert one.ends("x") - clocks.wall == pytest.approx(left), "a clock step must not change Retry-After"
     assert one.add("x", 3600) == 51, "the window continues"
     clocks.advance(left)
     for counts in (one, two):
@@ -176,7 +176,7 @@ def test_a_window_repeated_after_a_clock_step_starts_from_zero(clocks: Clocks) -
         for counts in (one, two):
             counts.add("x", 3600)
             counts.sync()
-    assert (known(one, "x"), known(two, "x")) == (3, 4), "shared, and without the earlier 100"
+    assert (known(one, "x"), known(two, "x")) == (3, 4), "the new window must not include the earlier 100 requests"
     assert one.ends("x") - clocks.wall == pytest.approx(600, abs=1)
 
 
@@ -226,7 +226,7 @@ def test_many_addresses_do_not_reset_the_limit_of_a_token() -> None:
     one.sync()
     two.add(token, 3600)
     two.sync()
-    assert known(two, token) == 92, "it is shared although addresses have all the room"
+    assert known(two, token) == 92, "a token's count must be shared even when addresses fill the table"
 
 
 @pytest.mark.usefixtures("small")
@@ -237,7 +237,7 @@ def test_an_evicted_address_recovers_its_count_from_the_node() -> None:
     one.add(address, 3600, 90)
     one.sync()
     flood(one, range(50))
-    assert known(one, address) == 0, "control: this process has dropped it"
+    assert known(one, address) == 0, "control: the flood must evict the address"
     nodes.lose_answers = True
     one.add(address, 3600)
     one.sync()
@@ -245,4 +245,4 @@ def test_an_evicted_address_recovers_its_count_from_the_node() -> None:
     one._avoid.clear()
     one.add(address, 3600)
     one.sync()
-    assert known(one, address) == 92, "also when an answer was lost: nothing is counted twice"
+    assert known(one, address) == 92, "a lost reply must not cause double counting"

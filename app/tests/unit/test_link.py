@@ -77,11 +77,11 @@ def test_queued_large_commands_are_limited_by_size(node: Node) -> None:
         link.submit(plain_command(("SET", "k", LARGE), time.monotonic() + 60, outcomes.append))
     assert outcomes == [Failed("queue_full", True)] * 2
     link.submit(plain_command(("PING",), time.monotonic() + 60, outcomes.append))
-    assert len(outcomes) == 2, "small commands still wait"
+    assert len(outcomes) == 2, "a small command must still be queued"
     link.start()
     while len(outcomes) < MAX_QUEUE_BYTES // len(LARGE) + 3:
         time.sleep(0.01)
-    assert ask(link, 30.0, "SET", "k", LARGE) == Answer(b"OK"), "there is room again"
+    assert ask(link, 30.0, "SET", "k", LARGE) == Answer(b"OK"), "the drained queue must accept large commands"
     link.stop()
 
 

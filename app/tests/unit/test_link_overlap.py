@@ -62,7 +62,7 @@ def wire(monkeypatch):
         made.node.close()
         made.link._thread.join(20)
         assert not made.link._thread.is_alive()
-        assert made.outcomes.empty(), "a command has ended twice"
+        assert made.outcomes.empty(), "a command completed twice"
 
 
 def test_a_command_does_not_wait_for_earlier_replies(wire):

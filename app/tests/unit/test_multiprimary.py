@@ -64,7 +64,7 @@ def test_unmet_names_the_origins_whose_session_writes_are_missing() -> None:
 def test_gaps_are_detected_from_the_size_and_sequence_range_of_a_batch() -> None:
     cursor = Position("i", 4, None)
     assert next_action(cursor, "i", 9, between(5, 7, 3)) is Next.APPLY
-    assert next_action(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "one is missing in between"
-    assert next_action(cursor, "i", 9, between(6, 8, 3)) is Next.FULL_MERGE, "the first is missing"
+    assert next_action(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "an entry is missing mid-batch"
+    assert next_action(cursor, "i", 9, between(6, 8, 3)) is Next.FULL_MERGE, "the first entry is missing"
     assert next_action(cursor, "i", 9, between(5, 5, 1)) is Next.APPLY
     assert next_action(cursor, "i", 9, between(5, 9, 2)) is Next.FULL_MERGE

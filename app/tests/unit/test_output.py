@@ -78,13 +78,13 @@ def fill(out: Output, stream: str = "audit", limit: int = 40_000) -> int:
         if out.blocked or dropped:
             return i
         out.write(stream, f"{i:09d}{LINE[9:]}")
-    raise AssertionError("it took everything")
+    raise AssertionError("the output never blocked or dropped a line")
 
 
 def test_audit_lines_are_kept_in_order_while_the_output_is_blocked(out: Output, pipe: Pipe) -> None:
     started = time.monotonic()
     count = fill(out)
-    assert count > AUDIT_ROOM // len(LINE), "the buffer plus the pipe's capacity"
+    assert count > AUDIT_ROOM // len(LINE), "the whole buffer must fill before the output counts as blocked"
     assert not out.ready(0.0)
     for i in range(1000):  # requests already in flight
         out.write("audit", f"{count + i:09d}{LINE[9:]}")

@@ -60,7 +60,7 @@ def test_slow_clock_readings_are_retried(monkeypatch: pytest.MonkeyPatch) -> Non
     late = iter([1, 1, 1, 900, 1, 900, 900, 900, 1, 1, 900, 900])
     nodes = SlowNodes(monkeypatch, 0, late, 1)
     assert clock_error(command(nodes)) == ""
-    assert nodes.asked == 12, "one round that counts no readings, and three until each node had answered quickly once"
+    assert nodes.asked == 12, "expected one poll of the 3 nodes, then 3 rounds of clock readings"
 
 
 @pytest.mark.parametrize(("ahead", "message"), [(600, "is still 600 ms"), (-600, "is still -600 ms"), (400, "")])

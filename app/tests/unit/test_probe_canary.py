@@ -83,7 +83,7 @@ def test_latency_is_compared_with_the_baseline_only_if_all_zones_changed() -> No
     slow = {"a": {"slow": 10}, "b": {"slow": 10}}
     assert "400 ms, versus 20 ms before" in verdict(Zones(**slow), ("a", "b"), Zones()).worse[0]
     assert not verdict(Zones(**slow), ("a", "b"), Zones(**slow)).worse
-    assert not verdict(Zones(**slow), ("a",), Zones()).worse, "the machine has more to do than before"
+    assert not verdict(Zones(**slow), ("a",), Zones()).worse, "a slowdown shared by an unchanged zone must not count"
 
 
 def test_the_baseline_reveals_a_change_that_harms_every_zone() -> None:

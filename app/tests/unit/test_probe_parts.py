@@ -113,7 +113,7 @@ def test_a_read_classifies_a_write_as_present_superseded_or_missing() -> None:
     assert acks.classify("a-ap", 5, -1, "999") is None, "a value nobody wrote supersedes nothing"
     assert acks.classify("a-ap", 4, 68, "068") == "superseded"
     assert acks.classify("a-ap", 68, 4, "004") is None, "an older value is a lost write"
-    assert acks.classify("a-ap", 68, 4, "100") == "superseded", "an older write with a newer version"
+    assert acks.classify("a-ap", 68, 4, "100") == "superseded", "the higher version must win, even for an earlier write"
 
 
 def test_readers_read_only_acknowledged_writes() -> None:
@@ -154,7 +154,7 @@ def test_http_responses_are_parsed_in_any_chunk_size(step: int) -> None:
     assert (until_close.body, until_close.reusable) == (b"hello", False)  # type: ignore[attr-defined]
     closing = whole(head + b"Connection: close\r\nContent-Length: 0\r\n\r\n", step)
     assert not closing.reusable  # type: ignore[attr-defined]
-    assert whole(head + b"Content-Length: 9\r\n\r\nhello", step) is None, "cut short is no answer"
+    assert whole(head + b"Content-Length: 9\r\n\r\nhello", step) is None, "a truncated response must be rejected"
 
 
 @pytest.mark.parametrize(
@@ -167,7 +167,7 @@ def test_malformed_http_responses_are_rejected(data: bytes) -> None:
 
 def test_responses_map_to_outcomes() -> None:
     assert outcome(200, {"status": "SUCCESS"}) == "ok"
-    assert outcome(200, parse(b"<html>")) == "http_200", "a page that is not the service is not a success"
+    assert outcome(200, parse(b"<html>")) == "http_200", "a 200 with an HTML body must not count as a success"
     assert outcome(503, {"error": {"code": "no_quorum"}}) == "no_quorum"
     assert outcome(502, parse(b"[1]")) == "http_502"
     assert seen_fields(LAYOUT, "k", "w", "no_quorum", {}) == {}

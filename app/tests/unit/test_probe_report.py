@@ -57,7 +57,7 @@ def test_unsent_requests_are_reported_but_excluded_from_availability() -> None:
         lines.write(seq, 5.1, "unsent")
     write = lines.report()["modes"]["cp"]["operations"]["write"]
     assert (write["offered"], write["accepted"], write["unsent"]) == (5, 4, 3)
-    assert write["availability"] == 0.8, "not 4/8 (unsent counted as failed) and not 7/8 (counted as accepted)"
+    assert write["availability"] == 0.8, "unsent requests must count as neither failed nor accepted"
     assert write["per_second"][-1] == [5, 1, 0, 3]
     assert write["seconds_below_full"] == 1
     assert lines.report()["probe"]["unsent"] == {"late": 3}
@@ -78,7 +78,7 @@ def test_lost_writes_are_counted_and_the_oldest_determines_the_rpo() -> None:
     recovery = lines.report(fault=10.0)["modes"]["cp"]["recovery"]
     assert recovery["lost_acked_writes"] == 2
     assert recovery["lost_acked_after_fault"] == 1
-    assert recovery["rpo_seconds"] == pytest.approx(10 - 6.01, abs=1e-3), "the oldest lost one counts"
+    assert recovery["rpo_seconds"] == pytest.approx(10 - 6.01, abs=1e-3), "the oldest lost write sets the RPO"
     assert recovery["lost"] == 3
 
 
@@ -354,12 +354,12 @@ def test_a_synthetic_log_gives_the_expected_report() -> None:
         [9, 0, 0, 1],
     ]
     assert write["availability"] == pytest.approx(6 / 8)
-    assert write["latency_ms"]["p50"] == pytest.approx(30, rel=0.011), "failed requests have no latency"
+    assert write["latency_ms"]["p50"] == pytest.approx(30, rel=0.011), "latency must exclude failed requests"
     assert write["latency_ms"]["p99"] == write["latency_ms"]["max"] == 1000
     assert lines.report()["modes"]["ap"]["longest_gap_in_accepted_writes"]["seconds"] == pytest.approx(8.05 - 4.54)
-    assert ap["longest_gap_in_accepted_writes"]["seconds"] == pytest.approx(8.05 - 5.0), "from the fault on"
+    assert ap["longest_gap_in_accepted_writes"]["seconds"] == pytest.approx(8.05 - 5.0), "the gap starts at the fault"
     assert (ap["recovery"]["lost_acked_writes"], ap["recovery"]["lost_acked_after_fault"]) == (2, 0)
-    assert ap["recovery"]["rpo_seconds"] == pytest.approx(5.0 - 2.03), "the age of the oldest lost one"
+    assert ap["recovery"]["rpo_seconds"] == pytest.approx(5.0 - 2.03), "the oldest lost write sets the RPO"
     assert ap["recovery"]["rto_seconds"] == pytest.approx(8.05 - 5.0)
     assert (ap["reads"]["checked"], ap["reads"]["stale"], ap["reads"]["stale_of_lost_writes"]) == (3, 2, 2)
     assert (ap["reads"]["session_reads"], ap["reads"]["session_violations"]) == (1, 1)

@@ -151,4 +151,4 @@ def test_names_are_looked_up_again_within_a_second_or_so() -> None:
 
     asyncio.run(scenario())
     assert moves == [["127.0.0.1"], ["127.0.0.2"]], "a failed lookup is not an address change"
-    assert 0.9 < min(later - earlier for earlier, later in pairwise(asked)) < 1.3, "a busy machine only adds to it"
+    assert 0.9 < min(later - earlier for earlier, later in pairwise(asked)) < 1.3, "lookups must be about 1 s apart"

@@ -42,7 +42,7 @@ def test_a_fenced_peer_still_reports_the_epoch_at_which_it_served() -> None:
     over = {n: primary(n, "east", 3, FENCED, fenced_from=PROMOTED, fenced_epoch=2) for n in NAMES}
     assert served_by(over, "west") == (2, "c")
     assert served_by(over | {"a": primary("a", "east", 4)}, "west") == (4, "a")
-    assert superseded_by(over, "west") == (0, ""), "it does not serve"
+    assert superseded_by(over, "west") == (0, ""), "a fenced region must not supersede another"
     for harmless in (
         fenced(),  # west's own guards, on its detached replicas
         {n: primary(n, "east", 3, FENCED, fenced_from=RECOVERING, fenced_epoch=2) for n in NAMES},
@@ -58,7 +58,7 @@ def test_the_serving_epoch_comes_only_from_the_voters_of_the_region() -> None:
     """Fenced nodes, the other region's nodes, replicas and recovering nodes do not count."""
     assert serving_epoch(WEST, "west") == 1
     assert serving_epoch(at(5) | {"b": primary("b", epoch=5, state=PROMOTED), "c": AWAY}, "west") == 5
-    assert serving_epoch(at(5) | {"b": primary("b", epoch=6)}, "west") == 6, "until all nodes have followed"
+    assert serving_epoch(at(5) | {"b": primary("b", epoch=6)}, "west") == 6, "the highest voter's epoch must be used"
     for above in (
         primary("b", epoch=8, state=FENCED, fenced_from=MEMBER, fenced_epoch=5),
         primary("b", epoch=8, state=RECOVERING),
@@ -135,7 +135,7 @@ def test_fence_covers_the_primaries_and_requires_a_higher_epoch() -> None:
 
 def test_a_region_fences_itself_when_superseded_or_after_a_lasting_split_brain() -> None:
     own = {n: primary(n, epoch=2) for n in NAMES}
-    assert to_self_fence(own, "west", 2, 0) == {}, "not at the same epoch"
+    assert to_self_fence(own, "west", 2, 0) == {}, "a peer at the same epoch does not supersede this region"
     closed = to_self_fence(own | {"c": primary("c", epoch=2, state=FENCED)}, "west", 2, 2)
     assert {n: (after.state, after.region_epoch) for n, (_, after) in closed.items()} == {
         "a": (FENCED, 2),
@@ -192,7 +192,7 @@ def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> N
     moved = to_unfence(others | {"c": behind["c"]}, EAST, "west", 6, False)
     assert {n: (g.state, g.region_epoch) for n, (_, g) in moved.items()} == {"c": (RECOVERING, 3)}
     moved = to_unfence(others | {"c": up["c"]}, EAST, "west", 6, False)
-    assert moved["c"][1].state == MEMBER, "it was in step"
+    assert moved["c"][1].state == MEMBER, "a node that was up to date before the fence must regain its vote"
     marked = replace(up["a"], fenced_from=RECOVERING, fenced_epoch=5, history_before=0)
     # An adoption was interrupted after it had marked only node a.
     rest = {n: replace(up[n], fenced_epoch=1) for n in "bc"}
@@ -248,7 +248,7 @@ def test_promotion_accepts_replicas_that_lag_within_the_tombstone_grace() -> Non
     assert set(promote_plan(AGED, {}, frozenset({"b"}), "east", 2, GRACE).mark) == {"a", "c"}
     assert set(promote_plan(AGED, {}, frozenset(), "east", 2, GRACE + 1).mark) == set(NAMES)
     unknown = AGED | {"b": primary("b")}
-    assert set(promote_plan(unknown, {}, frozenset(), "east", 2, GRACE).mark) == set(NAMES), "not known"
+    assert set(promote_plan(unknown, {}, frozenset(), "east", 2, GRACE).mark) == set(NAMES), "unknown lag is accepted"
 
 
 def test_unfence_after_a_minority_fence_suggests_the_fix() -> None:
@@ -323,7 +323,7 @@ def test_promotion_may_use_the_epoch_of_the_fence_on_the_old_region() -> None:
 def test_only_replicas_report_a_lag() -> None:
     assert replace(copy("a"), heartbeat_ms=1_000, clock_ms=3_500).lag_seconds == 2.5
     assert replace(copy("a"), heartbeat_ms=3_000, clock_ms=2_000).lag_seconds == 0
-    assert replace(copy("a"), heartbeat_ms=3_000, clock_ms=2_000, unchanged_sec=7).lag_seconds == 7, "a clock behind"
+    assert replace(copy("a"), heartbeat_ms=3_000, clock_ms=2_000, unchanged_sec=7).lag_seconds == 7, "must ignore skew"
     assert replace(copy("a"), heartbeat_ms=1_000, clock_ms=9_000, unchanged_sec=7).lag_seconds == 8
     assert replace(copy("a"), clock_ms=9_000, unchanged_sec=7).lag_seconds is None
     assert copy("a").lag_seconds is None
@@ -338,7 +338,7 @@ def test_the_lag_keeps_growing_while_the_link_is_down() -> None:
     assert with_last_heartbeat(replace(down, heartbeat_ms=99_000), 90_000).lag_seconds == 1
     fast = replace(down, heartbeat_ms=200_000)
     assert with_last_heartbeat(fast, 200_000, 9).lag_seconds == 9
-    assert with_last_heartbeat(fast, 199_000, 9).lag_seconds == 0, "newer than what the instance has seen"
+    assert with_last_heartbeat(fast, 199_000, 9).lag_seconds == 0, "a newer heartbeat must reset the lag"
     assert with_last_heartbeat(down, 200_000, 9).lag_seconds == 9
     assert with_last_heartbeat(primary("a", clock_ms=100_000), 90_000).lag_seconds is None
 

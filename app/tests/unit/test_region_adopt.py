@@ -98,7 +98,7 @@ def test_adoption_requires_an_epoch_above_every_guard() -> None:
             plan(own, "c", epoch=3, peers=peers)
         assert set(plan(own, "c", epoch=wanted, peers=peers).mark) == {"a", "b"}
     replicas = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
-    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "replicas of the adopted data"
+    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "replicas must not block the adoption"
 
 
 def test_unrestored_members_at_the_target_epoch_do_not_count_as_adopted() -> None:
@@ -185,7 +185,7 @@ def test_a_node_that_missed_an_earlier_restore_is_refused() -> None:
             plan(twice | {"c": stale}, epoch=7)
         assert set(plan(twice | {"c": stale}, "c", epoch=7).mark) == {"a", "b"}
     healed = restored("c", epoch=5)
-    assert set(plan(twice | {"c": healed}, epoch=7).mark) == set(NAMES), "emptied and healed since"
+    assert set(plan(twice | {"c": healed}, epoch=7).mark) == set(NAMES), "a node repaired after the restore is accepted"
 
 
 def test_an_interrupted_adoption_can_be_repeated_at_a_higher_epoch() -> None:
@@ -231,7 +231,7 @@ def test_promotion_refuses_a_replica_from_before_a_restore() -> None:
             promote_plan(replicas | {"c": stale}, {}, frozenset(), "west", 5, GRACE)
         assert set(promote_plan(replicas | {"c": stale}, {}, frozenset("c"), "west", 5, GRACE).mark) == {"a", "b"}
     before = {n: node(n, FENCED, 4, fenced_epoch=3, history=3) for n in "ab"} | {"c": node("c", MEMBER, 3, history=3)}
-    assert set(promote_plan(before, {}, frozenset(), "west", 5, GRACE).mark) == set(NAMES), "one lags behind the fence"
+    assert set(promote_plan(before, {}, frozenset(), "west", 5, GRACE).mark) == set(NAMES), "c only missed the fence"
 
 
 def test_promotion_refuses_a_mix_of_restored_and_unrestored_replicas() -> None:

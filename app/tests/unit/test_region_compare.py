@@ -341,7 +341,7 @@ def test_the_output_file_is_private_and_atomic_and_rejected_if_damaged(tmp_path:
     path = tmp_path / "lost.jsonl"
     out = LostFile(str(path))
     out.line({"face": "cp", "key": "a\nb\u2028ü", "version": OLD.version, "class": "safe", **line()})
-    assert not path.exists(), "it is renamed into place only when complete"
+    assert not path.exists(), "the file must not appear until it is complete"
     out.end({"type": "summary", "lines": 1})
     assert path.stat().st_mode & 0o777 == 0o600
     assert list(tmp_path.iterdir()) == [path]

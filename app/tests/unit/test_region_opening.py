@@ -47,9 +47,9 @@ def test_the_plan_gives_the_cause_epoch_and_data_loss_for_each_kind_of_outage() 
     there = opening("east", closed("east", served=2, until=520, **LATER), "west", closed(served=2), 2)
     assert (there.refusal, there.lost_seconds) == ("", 101.0), "west served after replication stopped"
     assert "west's writes up to 1970-01-01T00:06:40Z" in there.lines[1]
-    assert opening("west", closed(), "", {}, 2).refusal == "", "one region alone"
+    assert opening("west", closed(), "", {}, 2).refusal == "", "a single-region deployment can be opened"
     doubtful = {n: primary(n, "east", 1, RECOVERING) for n in NAMES}
-    assert west(closed(), doubtful).lost_seconds is None, "it may hold something of its own"
+    assert west(closed(), doubtful).lost_seconds is None, "the loss is unknown while east's nodes are recovering"
 
 
 def test_the_plan_describes_every_node() -> None:
@@ -108,8 +108,8 @@ def test_the_accepted_data_loss_must_cover_the_estimate() -> None:
 
 def test_opening_is_refused_if_an_unreachable_region_was_last_seen_at_a_higher_epoch() -> None:
     assert "more recently, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
-    assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "that was before"
-    assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "it is reachable, and holds replicas"
+    assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "west has served at a higher epoch since"
+    assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "east is reachable and holds only replicas"
 
 
 def test_a_lost_node_can_be_excluded_if_a_quorum_remains() -> None:
@@ -121,9 +121,9 @@ def test_an_interrupted_opening_resumes_at_the_same_epoch() -> None:
     half = closed(at=3) | {"a": primary("a", epoch=3, fenced_epoch=1, heartbeat_ms=500_000)}
     found = west(half, REPLICAS, 3)
     assert (found.begun, found.epoch, found.refusal) == (True, 3, "")
-    assert list(history("west", half).nodes) == list(NAMES), "that node has no more than the others"
+    assert list(history("west", half).nodes) == list(NAMES), "the already unfenced node must not count as newer"
     closing = closed(at=2, served=2) | {"a": primary("a", epoch=2, confirmed=False)}
-    assert not west(closing, closed("east", served=2, **LATER)).begun, "it fenced itself while a node was down"
+    assert not west(closing, closed("east", served=2, **LATER)).begun, "a partial self-fence is not an opening"
 
 
 def test_a_promoted_but_unsettled_region_can_be_opened() -> None:

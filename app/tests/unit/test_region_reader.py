@@ -89,7 +89,7 @@ def comparison(own: Nodes, peers: Nodes) -> Comparison:
 
 def lost(compared: Comparison) -> dict[str, tuple[str, bytes, tuple[str, ...]]]:
     found = list(compared.lost())
-    assert len({one.key for one in found}) == len(found), "no key twice"
+    assert len({one.key for one in found}) == len(found), "a key is listed twice"
     return {one.key.decode()[3:]: (one.classification.verdict, one.value, one.classification.nodes) for one in found}
 
 

@@ -87,7 +87,7 @@ def test_a_promoted_region_does_not_fence_itself() -> None:
             continue
         done += 1
         assert not fences_itself(voting(copies, "east", epoch), peers, "east"), (copies, peers, epoch)
-        assert all(s.served_at < epoch for s in copies.values()), "their data is from an earlier epoch"
+        assert all(s.served_at < epoch for s in copies.values()), "the new epoch must exceed every replica's"
     assert done > 100
 
 

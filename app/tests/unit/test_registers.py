@@ -189,7 +189,7 @@ def test_a_repeated_store_can_succeed_but_never_ends_in_no_quorum() -> None:
     operation.on_reply("a", 1, reg(1))
     operation.on_reply("b", 1, reg(1))
     operation.on_reply("a", 2, reg(2))
-    assert operation.again() is None, "it has not ended"
+    assert operation.again() is None, "a store must not be repeated while the write is still running"
     operation.on_reply("b", 2, SURE)
     operation.on_reply("c", 2, SURE)
     assert operation.decision is not None

@@ -200,13 +200,13 @@ def test_repair_without_a_quorum_reports_exactly_the_possibly_deleted_values() -
                 nodes.put(name, "old", 5, "collected, or the last copy")
         in_doubt: list[str] = []
         nodes.drive(heal_all(NAMES, "lab", lambda: "fresh", quiet, kept, in_doubt.extend))
-        assert nodes.data["a"]["old"].value == "collected, or the last copy", "it stays"
+        assert nodes.data["a"]["old"].value == "collected, or the last copy", "the repair must keep the value"
         return in_doubt
 
     assert named(frozenset("a")) == ["old"]
-    assert named(frozenset()) == ["member's", "old"], "nobody kept its data: all may have been collected"
+    assert named(frozenset()) == ["member's", "old"], "if no node kept its data, both keys are in doubt"
     assert named(frozenset("a"), b_lacks=False) == []
-    assert named(frozenset("c")) == ["member's"], "c kept its data: what it has was not collected"
+    assert named(frozenset("c")) == ["member's"], "a key on c is not in doubt, because c kept its data"
 
 
 def test_a_repaired_node_takes_the_highest_floor_and_drops_possibly_collected_keys() -> None:
@@ -240,7 +240,7 @@ def test_a_fenced_foreign_or_unguarded_target_is_refused(target: Guard | None, c
     with pytest.raises(Stopped) as stopped:
         nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
     assert stopped.value.code is code
-    assert nodes.guards["c"] == target, "nothing was changed"
+    assert nodes.guards["c"] == target, "a refused repair must not change the guard"
 
 
 def test_a_repaired_node_inherits_the_restore_epoch() -> None:

@@ -49,7 +49,7 @@ def test_a_session_token_round_trips_and_verifies_with_any_configured_key() -> N
 def test_session_writes_to_a_lost_incarnation_are_still_reported_as_missing() -> None:
     session = Session().with_write("a", "old", 5).with_write("a", "new", 1)
     assert unmet(session, "a", "new", 9, {}) == {"a"}
-    assert unmet(Session().with_write("a", "new", 1), "a", "new", 9, {}) == set(), "control"
+    assert unmet(Session().with_write("a", "new", 1), "a", "new", 9, {}) == set(), "control: no write was lost"
     assert unmet(LOST, "a", "new", 9, {"b": Position("i", 1, 1)}) == {"?"}
 
 
@@ -76,7 +76,7 @@ def test_cookies_are_parsed_and_forged_ones_are_rejected() -> None:
     assert find_cookie(f"a=b; HOLDFAST_SESSION={value};c") == value
     assert find_cookie("a=HOLDFAST_SESSION; XHOLDFAST_SESSION=1") is None
     assert find_cookie(None) is None
-    assert cookie_identity(encode(Session(), KEY), KEY) is None, "a token is no cookie"
+    assert cookie_identity(encode(Session(), KEY), KEY) is None, "a session token must not be accepted as a cookie"
 
 
 class FakeAp:
@@ -100,4 +100,4 @@ def test_new_cookie_sessions_are_rate_limited(monkeypatch: pytest.MonkeyPatch) -
         sessions.write("k", "v", None, None)
     assert ap.shown.count(ClientCookie()) == http_sessions.NEW_SESSIONS_BURST + http_sessions.NEW_SESSIONS_PER_SEC // 2
     sessions.write("k", "v", None, "HOLDFAST_SESSION=forged")
-    assert ap.shown[-1] == ClientCookie(None, invalid=True), "a client that shows one is never left out"
+    assert ap.shown[-1] == ClientCookie(None, invalid=True), "a request with a cookie must bypass the limit"

@@ -48,7 +48,7 @@ def test_an_override_reaches_current_and_later_workers_and_is_audited_once(tmp_p
     assert shown["state"] == "OPEN"
     assert shown["forced"]["state"] == "OPEN"
     assert one.nodes.breakers["a"].state is State.OPEN
-    assert two.nodes.breakers["a"].state is State.CLOSED, "control: it is the tick that brings it"
+    assert two.nodes.breakers["a"].state is State.CLOSED, "control: the second worker has not ticked yet"
     two.tick()
     later = Worker(tmp_path)
     later.tick()
@@ -75,7 +75,7 @@ def test_auto_clears_an_override_in_all_workers(tmp_path: Path) -> None:
     assert not one.nodes.breakers["a"].status(0).forced
     assert two.audit[-1][0] == "BREAKER_RELEASED"
     two.admin.force("a", "AUTO", 0, "other", "c")
-    assert len(two.audit) == 1, "nothing to release"
+    assert len(two.audit) == 1, "AUTO without an active override must not be audited"
     with pytest.raises(NotFound):
         one.admin.force("zz", "OPEN", 1, "boss", "c")
 
@@ -117,7 +117,7 @@ def test_an_unusable_directory_is_logged_once_and_does_not_stop_the_monitor(
     one = Worker(tmp_path / "gone")
     one.tick()
     one.tick()
-    assert [r.message for r in caplog.records] == ["BREAKER_BOARD_ERROR"], "once, not ten times a second"
+    assert [r.message for r in caplog.records] == ["BREAKER_BOARD_ERROR"], "the error must be logged only once"
 
 
 def test_an_expired_override_is_ignored(tmp_path: Path) -> None:
