@@ -1,4 +1,4 @@
-"""Ordinary applications: each keeps one client object for its whole life, knows only the DNS name, and writes in a loop."""
+"""Simulated applications. Each reuses one HTTP client, connects only through the DNS name, and writes in a loop."""
 
 import functools
 import itertools
@@ -72,7 +72,7 @@ class Application(threading.Thread):
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     def missing(self, lab, address: str, since: float) -> list[Write]:
-        """The acknowledged writes that cannot be read at `address`. Ignores the last two seconds, as AP writes may still be replicating."""
+        """Return acknowledged writes that are missing at `address`. Skip the last two seconds, as AP writes may still be replicating."""
         settled = [write for write in self.acknowledged(since) if write.ended < time.time() - 2]
         stored = {entry.key for entry in kv_client(lab, f"https://{address}:{PORTS[self.mode]}").list(self.prefix)}
         return [write for write in settled if write.key not in stored]
@@ -80,7 +80,7 @@ class Application(threading.Thread):
 
 @contextmanager
 def lab_dns(lab):
-    """Resolves the lab's domain at its name servers. Each thread caches answers for their whole TTL, like a host's resolver."""
+    """Patch getaddrinfo to resolve the lab's domain through the lab's name servers. Each thread caches answers for their full TTL."""
     servers, real = tuple(NameServer.parse(lab.hosts[name]["address"]) for name in lab.watchers), socket.getaddrinfo
     resolver = functools.cache(lambda thread: Resolver(servers))
 

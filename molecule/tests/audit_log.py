@@ -15,5 +15,5 @@ def wait_for(fetch) -> list[dict]:
         started = time.monotonic()
         if found := fetch():
             return found
-        assert started < end, f"not on record within {WITHIN_SEC} s"
+        assert started < end, f"no audit entry appeared within {WITHIN_SEC} s"
         time.sleep(0.3)

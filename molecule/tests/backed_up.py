@@ -25,7 +25,7 @@ def back_up(lab, hosts: Iterable[str]) -> None:
 
 
 def take_restore_point(lab, hosts: Iterable[str]) -> str:
-    """Take backups, and return a restore point that is after them and before any later write."""
+    """Back up `hosts`, and return a timestamp that falls between these backups and the next write."""
     back_up(lab, hosts)
     time.sleep(1)  # restore points have one-second resolution
     restore_point = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -49,12 +49,12 @@ def wait_until_ready(lab) -> None:
             while True:
                 try:
                     response = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
-                    # Ignore a response that this edge got from another zone.
+                    # An unready zone's edge forwards /health to another zone, so check which zone responded.
                     if response.status_code == 200 and response.json()["zone"] == edge["zone"]:
                         break
                 except OSError:
                     pass
-                assert time.monotonic() < end, f"zone {edge['zone']} is not ready again: {mode}"
+                assert time.monotonic() < end, f"zone {edge['zone']} did not become ready in mode {mode}"
                 time.sleep(0.5)
 
 

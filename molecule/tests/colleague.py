@@ -10,7 +10,7 @@ from holdfast_ops import paths
 from programs import succeeded
 from regions import runbook
 
-#: Isolates the colleague from the first operator's state directory and known_hosts, which ssh finds regardless of $HOME.
+#: Give the colleague a separate state directory and known_hosts. Setting $HOME is not enough, because ssh ignores it.
 SETTINGS = {
     "production_state_dir": "~/holdfast-clone",
     "ansible_ssh_common_args": "-o UserKnownHostsFile=/dev/null -o IdentitiesOnly=yes",

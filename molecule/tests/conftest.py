@@ -16,7 +16,7 @@ PORTS = {"cp": 5001, "ap": 5002}
 
 
 class Lab:
-    """Access to the lab that the checkout in `root` created."""
+    """SSH and HTTPS access to a running lab. `root` is the checkout that created the lab."""
 
     #: The hosts that are name servers and monitors.
     watchers = ("lab-ops1", "lab-dr1")
@@ -71,7 +71,7 @@ def lab(ssh_options) -> Lab:
 
 @pytest.fixture(scope="module")
 def registry(lab):
-    """The registry's address and port. Temporarily opens its firewall, which admits only the hosts, to this machine."""
+    """Open the registry's firewall to this machine temporarily, and yield the registry's address and port."""
     host, address = lab.host("lab-ops1"), lab.hosts["lab-ops1"]["address"]
     rule = f"ip saddr {address.rpartition('.')[0]}.1 tcp dport 5000 accept"
     handle = re.search(r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}"))[1]

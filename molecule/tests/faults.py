@@ -1,4 +1,4 @@
-"""Faults to inject into the lab, each with the finding that `holdfast health` must report. Tests run its suggested fix verbatim."""
+"""Faults to inject into the lab, each with the finding that `holdfast health` must report. Tests run each finding's suggested fix."""
 
 import json
 import os
@@ -63,7 +63,7 @@ def _expire(lab) -> None:
 
 
 def _remove_leftover(lab) -> None:
-    """Free disk space as an operator would, by removing the leftover that the suggested command lists."""
+    """Free disk space as an operator would: remove an old restore's data directory with leftovers.yml."""
     leftover = f"lab-b1 directory {DATA}/db_g2.before-20260101T000000Z-restore_node"
     _run_locally(f"""ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{json.dumps({"remove": [leftover]})}'""")
 
@@ -95,7 +95,7 @@ docker stop db_g2
 rm -rf {DATA}/db_g2.before-20260101T000000Z-restore_node
 rm -rf {DATA}.away; cp -a {DATA} {DATA}.away; umount {DATA}; rmdir {DATA}; mv {DATA}.away {DATA}
 docker start db_g2"""
-#: Corrupts the first byte of a command inside the AOF. Intact commands follow, so it cannot pass as truncation by a power loss.
+#: Corrupts a command in the middle of the AOF. Damage at the end would look like ordinary truncation after a power loss.
 DAMAGE = f"""set -e
 docker stop db_g2
 log=$(ls {DATA}/db_g2/appendonlydir/*.incr.aof | tail -n 1)
@@ -221,7 +221,7 @@ def wait_for_finding(lab, fault: Fault) -> dict:
 
 
 def apply_fix(lab, fault: Fault, finding: dict) -> None:
-    """Run the finding's suggested command on the host that it names, or on the control machine if it is a playbook."""
+    """Run the finding's suggested command. Playbooks run on the control machine, and other commands on the host that the finding names."""
     address, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
     by_address = {host["address"]: name for name, host in lab.hosts.items()}
     if command.startswith("bin/holdfast-deploy "):
@@ -238,5 +238,5 @@ def _run_locally(command: str) -> None:
 
 
 def is_healthy(lab, host_name: str) -> bool:
-    """Whether `holdfast health` reports none of the faults' codes. Other findings are ignored, because alerts take time to resolve."""
+    """Whether the host has no finding with a code from FAULTS. Other findings are ignored, because alerts take time to resolve."""
     return not {finding["code"] for finding in health(lab, host_name).values()} & {fault.code for fault in FAULTS}

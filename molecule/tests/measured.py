@@ -18,7 +18,7 @@ from clients import ROOT, wait_until_ready
 #: Writes per second in each mode. Reads run at the same rate.
 RATE = int(os.environ.get("PROBE_REQUESTS", "40")) // 4
 MAX_P99_MS = 500
-#: The CPU weight of all containers together, on machines where systemd does not manage the cgroups.
+#: The cgroup file that sets the combined CPU weight of all containers. It exists only where systemd does not manage the cgroups.
 SHARES = Path("/sys/fs/cgroup/cpu/docker/cpu.shares")
 
 

@@ -4,7 +4,7 @@ import socket
 
 
 def connects(address: str, port: int, seconds: float = 2.0) -> bool:
-    """Whether this machine, the control machine, can connect."""
+    """Whether the control machine (this machine) can open a TCP connection to the port."""
     try:
         with socket.create_connection((address, port), timeout=seconds):
             return True

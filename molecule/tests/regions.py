@@ -9,14 +9,14 @@ from programs import succeeded
 
 EVIDENCE = ROOT / ".lab" / "evidence"
 STALLED = "not measured: the probe itself stalled"
-#: The reason that a record also lists whenever the measurement fails, whatever the cause.
+#: A generic failure reason. A drill's record lists it next to the specific reason whenever the RTO and RPO check fails.
 EVALUATION = "the runbook failed in the task: Check RTO and RPO"
 ATTEMPTS = 3
 REGION = ["holdfast", "region"]
 
 
 def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
-    """Run a runbook, and return its process and record. `machine` is another operator's inventory and environment."""
+    """Run a runbook, and return its process and record. To run as another operator, pass their inventory and environment in `machine`."""
     started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # used to ignore older records, which the run may fetch from the monitors
     done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {})
     runs = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
@@ -31,7 +31,7 @@ def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
 
 
 def only_stalled(record: dict) -> bool:
-    """Whether a stall of the probe, as on a busy machine, is the only reason why the drill failed."""
+    """Whether the drill failed only because its probe (the measuring client) stalled, as happens on a busy machine."""
     reasons = [reason for reason in record.get("reasons", []) if not reason.startswith(EVALUATION)]
     return bool(reasons) and all(reason.startswith(STALLED) for reason in reasons)
 
@@ -67,7 +67,7 @@ def region_status(lab, name: str) -> dict:
 
 
 def health(lab, url: str) -> str:
-    """The reason for which an edge is not ready, or `ready`."""
+    """Return `ready`, or the reason that the edge's /health gives for not being ready."""
     response = lab.client(None).get(f"{url}/health", timeout=5)
     return "ready" if response.status_code == 200 else response.json()["reason"]
 
@@ -75,7 +75,7 @@ def health(lab, url: str) -> str:
 def until(what: str, seconds: float, condition) -> None:
     end = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < end, f"not within {seconds} s: {what}"
+        assert time.monotonic() < end, f"timed out after {seconds} s waiting for: {what}"
         time.sleep(0.3)
 
 

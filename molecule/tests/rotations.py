@@ -70,5 +70,5 @@ def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
     failed = sum(len(client.failed) for client in clients)
     print(f"{pairs} writes and as many reads in {seconds:.0f} s, {failed} failed, the slowest took {slowest:.1f} s")
     for client in clients:
-        assert client.done > seconds, "the client did not get through enough requests"
+        assert client.done > seconds, "the client completed too few requests"
         assert len(client.failed) <= lost, (client.edge["zone"], client.mode, len(client.failed), client.failed[:3])

@@ -43,7 +43,7 @@ def test_a_clone_without_the_deployed_commit_is_stale_until_it_pulls(anna, ben):
     git(ben, "fetch", "--quiet")
     assert suggested_fix_works(ben, deployed)
     edit(ben, committed=False)
-    assert checkout.staleness(ben, deployed) == "", "his own edits come on top"
+    assert checkout.staleness(ben, deployed) == "", "uncommitted edits must not make a clone stale"
 
 
 def test_commits_outside_the_inventory_and_unused_files_do_not_make_other_clones_stale(anna, ben):
@@ -78,14 +78,14 @@ def test_a_rebased_or_squashed_clone_is_current_but_one_that_lacks_deployed_chan
     edit(anna)
     git(ben, "pull", "--quiet", "--rebase")
     assert checkout.staleness(ben, deployed) == ""
-    assert checkout.staleness(anna, deployed), "she never got that commit"
+    assert checkout.staleness(anna, deployed), "a clone without the deployed commit must be stale"
 
     deployed = checkout.describe(anna)
     git(anna, "commit", "--quiet", "--amend", "--message=Squashed")
     edit(anna, text="third\n")
     assert checkout.staleness(clone(anna.parent, tmp_path / "new") / "prod", deployed) == ""
     git(anna, "reset", "--quiet", "--hard", "HEAD~2")
-    assert checkout.staleness(anna, deployed), "the deploying checkout can go stale too"
+    assert checkout.staleness(anna, deployed), "the deploying checkout must be stale after a reset"
 
 
 def test_a_shallow_clone_passes_with_the_same_files_and_must_be_deepened_otherwise(anna, tmp_path):

@@ -34,6 +34,6 @@ def test_the_report_collects_from_every_host_and_lists_unreachable_ones(tmp_path
     done = subprocess.run(command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     assert done.returncode == 3, done.stdout + done.stderr
     [report] = [json.loads(path.read_text()) for path in tmp_path.glob("recovery-*.json")]
-    assert [run["run"] for run in report["runs"]] == [*shared, killed], "without the test that is still running"
+    assert [run["run"] for run in report["runs"]] == [*shared, killed], "a restore drill that is still running must be omitted"
     assert ([run["run"] for run in report["unreadable"]], report["unreachable_hosts"]) == ([lost.name], ["down"])
     assert sorted(path.parent.name for path in tmp_path.glob("ops/monitor/*/record.json")) == [*shared, killed]

@@ -151,7 +151,7 @@ def test_the_default_timeout_outlasts_a_slow_switchover(network, clock):
     network.resolve = switching
     client.put("k", "v")
     assert clock.skipped < 32
-    assert len(old.requests + new.requests) < 100, "the default rate limit"
+    assert len(old.requests + new.requests) < 100, "retries must stay below the default rate limit"
 
 
 @pytest.mark.parametrize("idle", [True, False], ids=["idle", "returned later"])
@@ -191,7 +191,7 @@ def test_known_addresses_are_used_while_the_resolver_times_out(network, clock):
     network.records, resolve = [], network.resolve
     network.resolve = lambda *_: clock.sleep(10) or resolve()
     client.put("k", "v")
-    assert clock.skipped < 20, "it waited for the resolver more than once"
+    assert clock.skipped < 20, "the client waited for the resolver more than once"
     with pytest.raises(Unavailable):
         network.client().put("k", "v")
 

@@ -40,7 +40,7 @@ def test_an_export_in_any_format_is_read_completely_or_refused_if_truncated(data
     refused = 0
     for size in range(len(data)):
         try:
-            assert read(data[:size]) == wanted, "only white space may be missing"
+            assert read(data[:size]) == wanted, "a truncated export may be accepted only if just whitespace was cut"
         except export_file.BadFile:
             refused += 1
     assert refused >= len(data) - 4

@@ -71,7 +71,7 @@ class World:
             self._schedule(0, greenlet(actor).switch)
         while self._events:
             self.now, _, event = heapq.heappop(self._events)
-            assert self.now < 86400, "an actor never ends"
+            assert self.now < 86400, "an actor is still running after a simulated day"
             event()
 
     def call(self, method: Callable[..., object], *arguments: object) -> Call:

@@ -1,4 +1,4 @@
-"""The certificate renewal and ACME settings derived for inventories from `init`."""
+"""Checks the certificate renewal and ACME settings that playbooks/group_vars derives for an inventory created by `init`."""
 
 import json
 import ssl
@@ -51,7 +51,7 @@ def test_the_acme_certificate_is_ordered_by_the_first_name_server_and_trusted_by
     host, *_ = hosts = resolve(prod, names, tmp_path / "playbooks", **ACME, **given).values()
     assert host["acme_host"] in host["certificate_distributors"] and host["pki_public_names"] == ["cp.kv.example.net", "ap.kv.example.net"]
     assert sum(target.get("certificate") == "acme" for target in host["monitoring_tls"]) == len(hosts)
-    assert sum(target["port"] == 6379 for target in host["monitoring_tls"]) == len(hosts), "a monitor in a zone can probe the nodes"
+    assert sum(target["port"] == 6379 for target in host["monitoring_tls"]) == len(hosts), "the monitor must probe every node"
     trusted = str(ssl.create_default_context(cafile=host["drill_ca_file"]).get_ca_certs())
     assert "Holdfast CA" in trusted and "ISRG Root X1" in trusted
 

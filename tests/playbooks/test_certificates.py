@@ -32,7 +32,7 @@ PLAY = """
 
 
 def supplied(days: float = 90, made_with: Key | None = None, name: str = NAME, **changes: Callable[[Given], object]):
-    """A case with an operator-supplied certificate.
+    """Return a function that sets up a test case with an operator-supplied certificate.
 
     `changes` maps `certificate`, `key`, `trust` or `names` to a function that returns the new value. None deletes the file.
     """
@@ -52,7 +52,7 @@ def supplied(days: float = 90, made_with: Key | None = None, name: str = NAME, *
 
 
 def issued(**wrong: object):
-    """Reissue the certificate from the same CA, with the defect `wrong`."""
+    """Return a function that reissues the certificate from the same CA. `wrong` holds the `issue` arguments that make it invalid."""
 
     def change(bundle: Given) -> str:
         certificate, _ = bundle.intermediate.issue([NAME], key=bundle.key, **wrong)
@@ -62,7 +62,7 @@ def issued(**wrong: object):
 
 
 def self_signed_ca(place: Path) -> dict[str, object]:
-    """A self-signed CA certificate, as `openssl req -x509` creates."""
+    """Set up a test case whose edge certificate is a self-signed CA certificate, as `openssl req -x509` creates."""
     variables = supplied()(place)
     own = Authority(NAME)
     for part, text in {"certificate": pem(own.certificate), "key": pem(own.key), "trust": pem(own.certificate)}.items():
@@ -95,7 +95,7 @@ def expiring_intermediate(place: Path) -> dict[str, object]:
 
 
 def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str] = lambda authority: pem(authority.key, PASSPHRASE)):
-    """A case with the private CA's files. An empty key means that its file is missing."""
+    """Return a function that writes the private CA's files for a test case. If `key` returns '', the key file is omitted."""
 
     def make(place: Path) -> dict[str, object]:
         authority = Authority("Holdfast CA", days=days)
@@ -109,7 +109,7 @@ def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str
 
 
 def named(*names: str):
-    """A case with these subject alternative names for the host."""
+    """Return a function that sets up a test case in which the host has these subject alternative names."""
     return lambda place: ca()(place) | {"pki_subject_alternative_names": list(names)}
 
 

@@ -11,7 +11,7 @@ from runs import ROOT
 
 PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
 NODES, SERVICE = (PLAYS[name] for name in ("Deploy the Redis nodes", "Deploy the app instances and edges"))
-#: What role redis_node finds on a host. It finds nothing on an unreachable one.
+#: The value of redis_node_unused on a new, a serving and an unreachable host. None means that the fact is not set.
 NEW, SERVES, SILENT = {"unused": True}, {"unused": False}, {"unused": None}
 
 

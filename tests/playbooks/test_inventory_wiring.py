@@ -1,4 +1,4 @@
-"""Host variables: playbooks/group_vars (the wiring) derives what an inventory leaves unset, and released inventories still work."""
+"""playbooks/group_vars (the wiring) derives the host variables that an inventory leaves unset. Released inventories must still work."""
 
 import functools
 import io
@@ -40,7 +40,7 @@ SHOW = """
           {%- endfor -%}
           {{ all }}
 """
-#: Variables deliberately changed in the example since the first release.
+#: Variables whose values in the example inventory were deliberately changed after the first release.
 CHANGED_SINCE_RELEASE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
 HostVariables = dict[str, dict[str, Any]]
 
@@ -73,7 +73,7 @@ class Checkout:
         return place
 
     def resolve(self, inventory: Path, names: list[str], wired: bool = True, **decided: Any) -> HostVariables:
-        """Return the variables by host. `wired` includes the current playbooks/group_vars."""
+        """Return each host's values for `names`. If `wired` is true, the current playbooks/group_vars is loaded too."""
         playbooks = self.root / ("wired" if wired else "alone")
         playbooks.mkdir(exist_ok=True)
         (playbooks / "show.yml").write_text(SHOW)
@@ -109,10 +109,10 @@ def differing(one: HostVariables, other: HostVariables) -> dict[str, tuple[Any, 
 
 @pytest.mark.parametrize("environment", ["production", "lab"])
 def test_host_variables_are_unchanged_since_the_first_release(place, environment):
-    """Covers the released inventory, and the current one, which leaves most variables to playbooks/group_vars."""
+    """The first release's inventory and today's shorter one must both resolve to the values that the first release had."""
     names = released_names(environment)
     then = place.add("then", environment, released=True)
-    (place.root / "state/pki").mkdir(parents=True)  # a deployment whose CA has not been moved
+    (place.root / "state/pki").mkdir(parents=True)  # older deployments keep their CA in the state directory
     resolve = functools.partial(place.resolve, production_state_dir=str(place.root / "state"))
     alone = resolve(then, names, wired=False)
     assert len(alone) > 4 and sum(map(len, alone.values())) > 500
@@ -123,7 +123,7 @@ def test_host_variables_are_unchanged_since_the_first_release(place, environment
 
 
 def test_inventory_variables_override_derived_ones(place):
-    """This holds even for the inventory's group_vars/all, which Ansible normally ranks below the playbooks' group_vars."""
+    """Even the inventory's group_vars/all must win, although Ansible normally ranks it below the playbooks' group_vars."""
     names = sorted({name for variables in WIRING.values() for name in variables})
     mine = place.add("mine", "production", released=False)
     decided = {name for path in mine.glob("group_vars/*/*.yml") for name in yaml.safe_load(path.read_text()) or {}}

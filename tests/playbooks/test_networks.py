@@ -1,4 +1,4 @@
-"""Which address each host, client and the control machine uses behind NAT; and the generated inventories of docs/networks.md."""
+"""Tests which addresses hosts, clients and the control machine use behind NAT, and the inventory examples in docs/networks.md."""
 
 import json
 import os
@@ -82,7 +82,7 @@ def test_hosts_in_the_load_balancers_subnet_connect_directly(hosts):
 
 def test_edges_listen_on_the_load_balancers_address_and_draining_waits_for_its_health_checks(hosts):
     assert hosts["b1"]["edge_extra_addresses"] == ["203.0.113.9"]
-    assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, "AWS's defaults"
+    assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, "draining must outlast two health checks at AWS's default interval"
 
 
 def test_the_checklist_scans_from_the_same_network_if_it_can(hosts):
@@ -145,7 +145,7 @@ def test_the_documented_constructed_inventory_works(tmp_path):
 
 @pytest.mark.long
 def test_the_documented_terraform_output_is_a_valid_inventory(tmp_path):
-    """Runs the real OpenTofu or Terraform. The instances are a local value, so no provider is needed."""
+    """Runs the real OpenTofu or Terraform. A local value replaces the AWS instances, so no provider is needed."""
     if not (program := shutil.which("tofu") or shutil.which("terraform")):
         assert shutil.which("micromamba"), "put tofu or terraform on PATH, or micromamba, which installs OpenTofu"
         subprocess.run(["micromamba", "create", "-yq", "--prefix", tmp_path / "tofu", "--channel", "conda-forge", "opentofu"], check=True)

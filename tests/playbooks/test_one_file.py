@@ -109,7 +109,7 @@ def test_a_standby_region_gets_matching_nodes_and_firewall_access(shapes, tmp_pa
 
 
 def test_key_order_and_directory_name_do_not_affect_the_topology(tmp_path):
-    """Sorting the keys puts the smaller standby and its monitor first. The directory and a zone are also renamed."""
+    """Sorts the inventory's keys, which moves the standby region to the top. Also renames the inventory directory and a zone."""
     hosts = [f"m{n},192.0.2.{n},eu-west-1,{n}" for n in (1, 2, 3)] + ["d1,192.0.2.4,eu-central-1,1", "ops,192.0.2.5"]
     assert init.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
@@ -183,7 +183,7 @@ def test_the_example_inventory_resolves_to_its_declared_layout(shapes, tmp_path)
 
 
 def test_a_single_host_standby_and_a_separate_operations_host_are_supported(tmp_path):
-    """A node keeps its name when the hosts are listed in another order."""
+    """The zone hosts are listed in reverse order, which must not change the nodes' names."""
     assert init.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init") == 0
     add_vault(tmp_path / "mine")
     hosts = resolve(tmp_path / "mine", NAMES, tmp_path / "playbooks")

@@ -42,7 +42,7 @@ def vault(workspace: Path) -> dict[str, object]:
 
 
 def required_secrets() -> set[str]:
-    """Every secret that the example uses. Credentials for external servers appear only in comments, and cannot be generated."""
+    """Return the vault variables that the example inventory uses. Skips comments, which name credentials that cannot be generated."""
     places = [ROOT / "inventories/production", ROOT / "playbooks/group_vars"]
     files = [path.read_text() for place in places for path in place.rglob("*.yml") if path.name != "vault.yml"]
     return set(re.findall(r"\bvault_\w+", re.sub(r"(?m)^\s*#.*$", "", "\n".join(files))))
@@ -80,7 +80,7 @@ def test_a_single_file_inventory_gets_the_same_secrets(workspace):
 
 
 def test_the_tokens_of_another_inventory_are_not_reused(workspace):
-    """Both inventories use the same state directory. The test then runs the suggested command that claims the tokens."""
+    """Two inventories share a state directory. The second is refused, until the suggested command makes it the tokens' owner."""
     shutil.copytree(workspace / "inventories/mine", workspace / "inventories/staging")
     assert run(workspace, "ansible-playbook", "playbooks/secrets.yml", "-i", f"{workspace}/inventories/staging").returncode == 0
     done = generate(workspace)
@@ -114,7 +114,7 @@ def write_vault(workspace: Path, text: str, encrypted: bool = True) -> Path:
     return place
 
 
-#: A vault in the playbook's original format, with manual edits.
+#: A vault as early versions of secrets.yml wrote it, with an operator's manual edits.
 FIRST = 'vault_registry_password: "a registry password: \\"x\\" {{ 1 }}"\nvault_app_secret_key_previous: ""\nvault_mine: [1, {"a": null}]\n'
 DIGITS = "48210937564820193746"
 
@@ -146,7 +146,7 @@ def test_a_hand_written_vault_keeps_its_contents(workspace, encrypted, text, kep
     assert stored | kept == stored and set(stored) == required_secrets() | set(kept)
     assert all(len(stored[name]) >= 16 for name in required_secrets() if not name.endswith(("_previous", "_tokens")))
     shown = run(workspace, "ansible-vault", "view", str(place)).stdout
-    assert ("# Ask on-call before you change one." in shown) == ("#" in text), "comments are kept too"
+    assert ("# Ask on-call before you change one." in shown) == ("#" in text), "the vault's comments must be kept"
     again = generate(workspace)
     assert again.returncode == 0 and re.search(r"changed=0 ", again.stdout), again.stdout[-2000:]
 
@@ -171,7 +171,7 @@ def test_a_password_that_yaml_would_alter_is_rejected_without_being_shown(worksp
     assert "01234567012345670123" not in done.stdout + done.stderr
 
 
-#: The documents that show how to create the vault password, and the prefix of their command lines.
+#: Each document that shows how to create the vault password -> the prefix that marks a command line in that document.
 DOCUMENTS = {"docs/deploy.md": "$ ", "inventories/production/README.md": "$ ", "playbooks/secrets.yml": "#   "}
 
 
@@ -185,7 +185,7 @@ def lines(document: str) -> str:
 
 
 def paste(document: str, shell: str, home: Path, **more: str) -> str:
-    """Run those commands, and return the content of the password file."""
+    """Run the document's commands that create the vault password, and return the content of the password file."""
     command = lines(document) + 'cat "$ANSIBLE_VAULT_PASSWORD_FILE"'
     env = {"PATH": os.environ["PATH"], "HOME": str(home)} | more
     return subprocess.run([shell, "-c", command], cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True, check=False).stdout
@@ -202,7 +202,7 @@ def test_repeating_the_documented_commands_keeps_the_vault_password(tmp_path, do
     assert re.fullmatch(r"[0-9a-f]{64}\n", first)
     assert [path.stat().st_mode & 0o777 for path in home.iterdir()] == [0o600]
     assert paste(document, shell, home) == first
-    # The variable already points at another project's password.
+    # If ANSIBLE_VAULT_PASSWORD_FILE points at another project's password, that file must not be overwritten.
     (home / "theirs").write_text("their password\n")
     assert paste(document, shell, home, ANSIBLE_VAULT_PASSWORD_FILE=str(home / "theirs")) in ("their password\n", first)
     assert (home / "theirs").read_text() == "their password\n" and paste(document, shell, home) == first
@@ -215,7 +215,7 @@ def test_an_empty_file_gets_a_password_and_a_missing_directory_is_not_created(tm
     assert len(first) == 65 and (tmp_path / ".holdfast-vault-password").stat().st_mode & 0o777 == 0o600
     stick = tmp_path / "stick/password"
     assert paste(document, "sh", tmp_path, ANSIBLE_VAULT_PASSWORD_FILE=str(stick)) == ""
-    assert not stick.parent.exists(), "it may be a disk that is not mounted now"
+    assert not stick.parent.exists(), "the directory must not be created: it may belong to an unmounted disk"
     assert paste(document, "sh", tmp_path) == first
 
 
@@ -245,7 +245,7 @@ def test_a_vault_that_cannot_be_opened_is_left_alone(workspace):
 
 
 def test_a_wrong_vault_password_stops_preflight_before_any_host_is_contacted(workspace):
-    """preflight.yml is read-only, so this machine can be the host. Control: with the right password it proceeds."""
+    """preflight.yml is read-only, so it is safe to run against this machine. As a control, the right password must be accepted."""
     assert generate(workspace).returncode == 0
     (workspace / "other").write_text("another password\n")
     inventory, host = f"{workspace}/inventories/mine", "a1.east.example.net"

@@ -38,7 +38,7 @@ def test_the_shared_host_gets_both_sets_of_ports_certificates_and_roles(hosts):
     certificates = named(shared["pki_certificates"])
     assert sorted(certificates) == ["app", "backup", "edge", "monitoring", "redis_node", "registry"]
     assert sorted(named(other["pki_certificates"])) == ["app", "backup", "edge", "monitoring", "redis_node"]
-    # The backup containers read the key as their own user. The backup server has a copy.
+    # The backup key must belong to the backup containers' user (10002). The backup server uses a separate copy of the key.
     assert [entry["owner"] for entry in shared["pki_certificates"] if entry["name"] == "backup"] == [10002]
     assert {"redis_node", "edge", "registry", "docker_engine", "backup"} <= set(named(shared["pki_roles"], "role"))
     assert sorted(named(shared["pki_endpoints"])) == ["backup", "edge", "edge", "redis_node", "registry"]
@@ -51,12 +51,12 @@ def test_the_shared_host_is_monitored_once(hosts):
 
 @pytest.mark.parametrize("before", [None, 0o700], ids=["new", "closed before"])
 def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
-    """The backup server keeps its repositories in that parent directory, and the backup containers mount it."""
+    """The backup server keeps its repositories in the data directory's parent, and the backup containers mount that parent."""
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)
     opened, made = (task("data_directory", name) for name in ("Make the parent", "Create the node's directories"))
-    made["loop"] = made["loop"][:1]  # the other items are system paths
+    made["loop"] = made["loop"][:1]  # skip the other directories, which are real system paths on this machine
     made["loop"][0]["owner"] = str(os.getuid())
     given = {"redis_node_data_directory": str(above / "redis"), "node": {"name": "db_g1"}}
     done = run(tmp_path, [opened, made], {"a1": {"db_g1": 1}}, **given)

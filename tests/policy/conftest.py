@@ -33,7 +33,7 @@ def break_tree(root: Path, name: str, old: str, new: str) -> Path:
         write(root, {name: new})
     else:
         text = path.read_text()
-        assert old in text, f"the control is out of date: {name} does not hold {old!r}"
+        assert old in text, f"the negative control is out of date: {name} does not contain {old!r}"
         path.write_text(text.replace(old, new))
     return root
 

@@ -144,5 +144,5 @@ def test_preflight_rejects_invalid_repository_settings(entry_point, tmp_path):
         if (expected is None) == (name in refused) or (expected and expected not in json.loads(refused[name])["msg"])
     ]
     assert not wrong, (wrong, done.stdout[-3000:], done.stderr[-2000:])
-    assert "append-only mode" in done.stdout, "preflight mentions the requirement that it cannot check"
+    assert "append-only mode" in done.stdout, "preflight must mention append-only mode, which it cannot verify"
     assert not any(secret in done.stdout for secret in ("two words", "b3Bl", "its+secret", ":word@"))

@@ -101,7 +101,7 @@ def operator(request, tmp_path):
 @pytest.mark.parametrize("operator", ["sftp", pytest.param("s3", marks=pytest.mark.long)], indirect=True)
 def test_the_kit_alone_is_enough_to_fetch_the_inventory(operator):
     kit, stored = succeeded(operator.run_cli("old", "kit", "-i", "prod")).stdout, files(operator.server.repositories)
-    assert len(kit.splitlines()) <= 60, "one page"
+    assert len(kit.splitlines()) <= 60, "the kit must fit on one page"
     succeeded(operator.fetch(re.sub(r"(?m)^#.*\n", "", kit), encoding="utf-16", newline="\r\n"))
     expected = {name: data for name, data in files(operator.inventory).items() if name not in ("known_hosts", ".git/config")}
     expected |= {".outside/backup_ca_file": Path(operator.server.ca).read_bytes()} if operator.server.ca else {}
@@ -175,7 +175,7 @@ def test_no_incomplete_kit_is_printed(operator):
     assert operator.checklist() == [True, False]
     operator.set_variables(backup_repository="{{ operations_repository }}")
     refused("backup_repository")
-    assert operator.checklist() == [False], "the operations host is in the region"
+    assert operator.checklist() == [False], "backups on the region's own operations host must fail the checklist"
 
 
 @pytest.mark.long

@@ -150,7 +150,7 @@ def test_lines_logged_during_an_archive_outage_are_in_the_next_snapshot(archived
     assert archived.archive() == 0
     code, lines = archived.fetch(archived.today())
     assert code == 0 and [line["number"] for line in lines] == [1, 2, 3, 4]
-    assert len(archived.snapshots()) == 2 and archived.snapshots() > first, "a host cannot delete a snapshot"
+    assert len(archived.snapshots()) == 2 and archived.snapshots() > first, "the earlier snapshot must be kept"
 
 
 @pytest.mark.long
@@ -168,7 +168,7 @@ def test_an_outage_fills_the_buffer_only_to_its_limit_and_loses_no_line(archived
         archived.now += DAY
         codes.append(archived.archive(limit))
         numbers |= {json.loads(line)["number"] for line in dumped(archived)}
-    assert codes == [1, 1, 0], "the buffer is released once a whole day's snapshots have it"
+    assert codes == [1, 1, 0], "the backlog must clear on the third day after the outage"
     assert numbers == {1, 2, 3, 4, 5, 6}
 
 

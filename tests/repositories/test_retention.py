@@ -89,7 +89,7 @@ def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
     assert operations.snapshots() == good
 
     operations.restic("forget", *good)
-    assert operations.snapshots() == good, "the control: a host can only append"
+    assert operations.snapshots() == good, "control: a host must not be able to delete snapshots"
     for day in range(4, 8):
         operations.snapshot("a lie", midnight - day * DAY + 24 * 3600 - 60)
     for days in (1, 5):
@@ -103,7 +103,7 @@ def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
     operations.now += 40 * DAY
     operations.snapshot("a lie", operations.now)
     assert operations.keep.main(["retain"]) == 0
-    assert good.keys() <= operations.snapshots().keys(), "an outage does not age them"
+    assert good.keys() <= operations.snapshots().keys(), "snapshots must not expire during a backup outage"
     settings = operations.keep.SETTINGS
     settings.write_text(json.dumps(json.loads(settings.read_text()) | {"keep_days": 3}))
     assert operations.keep.main(["retain"]) == 0

@@ -49,7 +49,7 @@ def test_an_uploaded_backup_is_encrypted_and_restores(host, server, tmp_path):
     assert host.restic("restore", "latest", "--tag", "db_g1", "--target", str(tmp_path / "back")).returncode == 0
     store = host.place / "store/db_g1"
     assert tree(Path(f"{tmp_path}/back{store}")) == tree(store) != {}
-    assert not any(b'"a": "set"' in held for held in tree(server.repositories).values()), "it is encrypted"
+    assert not any(b'"a": "set"' in held for held in tree(server.repositories).values()), "the repository contains plaintext"
     for arguments in ({}, {"check": True}):
         code, output = host.play("access", "repository", **arguments)
         assert code == 0 and "changed=0" in output, output
@@ -131,13 +131,13 @@ def test_the_operations_host_prunes_and_checks_the_repositories(host, program, s
     kept, trouble = lines(capsys)
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"
     assert trouble["host"] == "b1" and "b1 has no repository at s" in trouble["why"]
-    assert host.snapshots() == before[1:], "only the oldest is gone"
+    assert host.snapshots() == before[1:], "only the oldest snapshot may be pruned"
     [pack, *_] = [path for path in (server.repositories / "a1/data").rglob("*") if path.is_file() and path.stat().st_size > 100_000]
     original = pack.read_bytes()
     pack.chmod(0o600)
     pack.write_bytes(original[:50_000] + bytes([original[50_000] ^ 1]) + original[50_001:])
     assert program.main(["retain"]) == 1
-    assert any(line["host"] == "a1" and line["event"] == "REPOSITORY_TROUBLE" for line in lines(capsys)), "the control: a flipped bit"
+    assert any(line["host"] == "a1" and line["event"] == "REPOSITORY_TROUBLE" for line in lines(capsys)), "a flipped bit was missed"
     pack.write_bytes(original)
 
 
@@ -152,7 +152,7 @@ def test_a_drill_takes_its_backup_from_the_server(host, keeper, program, server,
     assert program.main(["drill", "a1", "db_g1", "newest"]) == 1
     assert "connection refused" in lines(capsys)[-1]["why"].lower()
     assert program.main(["list"]) == 0
-    assert {line["event"] for line in lines(capsys)} == {"REPOSITORY_TROUBLE"}, "no answer is not the same as no backup"
+    assert {line["event"] for line in lines(capsys)} == {"REPOSITORY_TROUBLE"}, "an unreachable server must be reported as an error"
     server.start()
 
 

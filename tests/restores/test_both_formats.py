@@ -68,5 +68,5 @@ def test_backups_from_before_and_after_the_format_switch_can_be_restored(east):
     assert [contents(app) for app in apps] == wanted
 
     restore("restore_region", to=before, confirm="east")
-    assert [contents(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "its keys are indexed again"
+    assert [contents(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "keys restored from format 1 must be reindexed"
     client(east.cp).put("k/new", "again", if_absent=True)

@@ -143,7 +143,7 @@ def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
     (lost.east.place / "stuck").unlink()
     code, output = lost.recover(breaks="names")
     assert code == 2 and "phase 5" in output, output
-    assert lost.region.bootstrap()[1]["changed"] is False, "as playbooks/zones.yml runs it"
+    assert lost.region.bootstrap()[1]["changed"] is False, "the bootstrap in playbooks/zones.yml must change nothing now"
     lost.start_apps()
     lost.assert_readable("first", "last")
     lost.write_key("since")

@@ -75,7 +75,7 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
     (east.place / "no_compare").touch()
     code, output = east.play("restore_region", to=to, confirm="east")
     assert "the comparison crashed" in output, output
-    assert (code != 0, east.staged()) == (True, []), "no copy of the data is left behind"
+    assert (code != 0, east.staged()) == (True, []), "the failed run must remove its staged data"
     (east.place / "no_compare").unlink()
     code, output = east.play("restore_region", to=to, confirm="west")
     assert "'west' is not 'east'" in output, output
@@ -88,7 +88,7 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
     assert "db_g1 CP: 1 keys get an older value, 1 disappear" in output, output
     assert "the daemon does not answer" in output, output
     assert "for example: ap:k (changed)" in output, output
-    assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], "users' keys are in no record"
+    assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], "the record must not contain user keys"
     (east.place / "stuck").unlink()
     first_run = east.runs()[-1]
     code, output = east.play("restore_key", face="cp", key="k", to=to)
@@ -107,7 +107,7 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
     assert_value(east, "second")
     assert east.ap.read("new").json["value"] == "second"
     assert east.cp.write("k", "fourth").json["version"].startswith("00000005.")
-    assert len(east.kept()) == 3, "what was written since the restore is kept as well"
+    assert len(east.kept()) == 3, "the undo must keep the data that it replaces"
 
     kept = east.kept()
     code, output = east.play("restore_region", undo=first_run, confirm="east")
@@ -199,7 +199,7 @@ def test_a_key_with_special_characters_is_restored_to_its_value_a_few_seconds_ag
     (east.root / "text.yml").write_text("".join(f"{name}: !unsafe '{key}'\n" for name in ("key", "confirm")))
     code, output = east.play("restore_key", "-e", f"@{east.root}/text.yml", face="cp", to=to, write="1")
     assert code == 0 and east.cp.read(key).json["value"] == "wanted", output
-    assert "7*7" not in json.dumps(east.record()), "users' keys are in no record"
+    assert "7*7" not in json.dumps(east.record()), "the record must not contain user keys"
 
 
 @pytest.mark.long

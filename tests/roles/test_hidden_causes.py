@@ -47,7 +47,7 @@ def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
     assert code == 2 and "db_g1" in output and "OK OK" in output, output
     node.execute_command("ACL", "SETUSER", "service", f"<{OLD}")
     assert run(tmp_path, listed, **given)[0] == 0
-    assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, "a host without nodes"
+    assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, "the check must pass on a host without nodes"
 
 
 def test_the_redis_error_for_a_rejected_replication_password_is_shown(tmp_path, node):

@@ -112,10 +112,10 @@ def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage
     os.remove(credentials["drill_authorization_file"])
     done = stage.run(runbook, **credentials)
     assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.output
-    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), "the warning comes first"
+    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), "must warn before Confirm"
     [record] = done.records
     assert record["facts"]["outcome"] == "switched, not verified" in done.output.partition("Verdict:")[2], done.output
-    assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
+    assert drill.parse(record, record["run"]).runbook == runbook, "the record must still parse as format 1"
 
 
 @pytest.mark.parametrize("runbook", sorted(RUNBOOK_ARGUMENTS))

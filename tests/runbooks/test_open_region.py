@@ -66,8 +66,8 @@ def test_an_active_region_behind_a_partition_is_not_fenced(regions, stage, ssh):
     assert regions.east.region("fence", "--epoch", "40", "--reason", "west shall serve after all")[0] == 0
     done = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
     assert done.code == 0, done.output
-    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "above east's epoch, which west cannot see"
+    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "west must skip past east's unknown epoch"
     assert regions.west.states() == ["member"] * 3 and regions.east.guard("db_g1")["region_epoch"] == "50"
     regions.cut_regions(False)
-    assert plan.region_serves(regions.west.region("status")[1], "east") == [], "the next step, dr_follow.yml, would pass its preflight"
-    assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "east's unreplicated writes can be listed"
+    assert plan.region_serves(regions.west.region("status")[1], "east") == [], "the preflight of dr_follow.yml must pass"
+    assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "listing east's unreplicated writes must work"

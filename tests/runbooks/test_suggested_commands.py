@@ -163,7 +163,7 @@ def test_every_suggested_command_is_accepted(annotations, deployment, inventory,
     health = {filled(deployment.complete(advice), DECISION) for advice in from_health()}
     source = (ROOT / "app/src/holdfast/health/diagnosis.py").read_text()
     named = {path.stem for path in ROOT.glob("runbooks/*.yml") if re.search(rf'["/]{path.stem}[".]', source)}
-    assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), "from_health() lacks a state"
+    assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), "from_health() must cover every runbook in diagnosis.py"
 
     advice = health | {texts["first"] for texts in annotations.values()}
     commands = {command for text in advice for command in commands_in(text)} | from_pages(deployment)

@@ -52,6 +52,6 @@ class Sink:
         """Wait until `count` messages to `path` contain the text `containing`, and return the last of those."""
         deadline = time.monotonic() + seconds
         while len(found := [body for at, body in list(self.received) if at == path and containing in str(body)]) < count:
-            assert time.monotonic() < deadline, f"nothing with {containing} at {path}: {self.received}"
+            assert time.monotonic() < deadline, f"no message containing {containing} arrived at {path}: {self.received}"
             time.sleep(0.05)
         return found[count - 1]

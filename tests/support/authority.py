@@ -96,7 +96,7 @@ def _sign(
 
 
 class Given:
-    """The files of a valid operator-supplied edge certificate. `variables` has their paths for Ansible."""
+    """Writes the files of a valid operator-supplied edge certificate. `variables` holds their paths as Ansible variables."""
 
     def __init__(self, place: Path, name: str, days: float = 90, root: Authority | None = None, key: Key | None = None) -> None:
         self.root = root or Authority("Test root")

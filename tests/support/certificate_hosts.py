@@ -1,4 +1,4 @@
-"""Hosts for roles pki and acme on this machine: each has a root directory, a loopback address and a clock that tests can shift.
+"""Simulated hosts for testing roles pki and acme. Each has its own root directory, loopback address and adjustable clock.
 
 The roles and their programs are the real ones with other paths. There is no systemd or Docker, so tests start the daemons themselves.
 """
@@ -112,7 +112,7 @@ class Host:
         return self.start("distributor", program, str(self.fleet.port), port=self.fleet.port, address=self.address)
 
     def start_edge(self, **variables: object) -> int:
-        """HAProxy with the edge's configuration and no app instances. Returns its port."""
+        """Start HAProxy with the edge's configuration and no app instances, and return its port."""
         directory = self.root / "etc/holdfast/edge"
         (directory / "public").mkdir(parents=True, exist_ok=True)
         (directory / "tls").symlink_to(self.tls / "edge")
@@ -148,7 +148,7 @@ class Host:
 
 
 class Fleet:
-    """Three hosts, all of them distributors, as in the smallest deployment."""
+    """Three simulated hosts that all distribute certificates, as in the smallest deployment."""
 
     def __init__(self, place: Path, copy_of: "Fleet | None" = None) -> None:
         self.place, self.port, self.running = place, copy_of.port if copy_of else free_port(), contextlib.ExitStack()

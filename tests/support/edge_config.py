@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-#: An address of the container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
+#: Matches an address of the edge container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
 LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
 
 

@@ -16,6 +16,6 @@ OPTIONS = {
 
 
 def arguments(place: Path, hosts: list[str], **given: str) -> list[str]:
-    """Build the arguments. They name a state directory, or init would create one in the real home directory."""
+    """Build the arguments for `init`. Always pass a state directory, because init would otherwise create one in the real home."""
     options = {"state-directory": f"~/holdfast-{place.name}"} | OPTIONS | given
     return [str(place), *(f"--host={host}" for host in hosts), *(f"--{name}={value}" for name, value in options.items() if value)]

@@ -1,4 +1,4 @@
-"""A preloaded ansible-playbook that forks for each run, to save its startup time.
+"""Runs ansible-playbook through a fork server that has already imported Ansible, to save startup time.
 
 Each run has its own arguments, directory and environment. Ansible reads ansible.cfg and ANSIBLE_* at import, so there is a separate server
 process for each combination. All of them share the caches of packed modules and compiled templates. Tests that need signals or a terminal
@@ -102,7 +102,7 @@ def playbook(
     env |= {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_PIPELINING": "1", "ANSIBLE_PYTHON_INTERPRETER": python(), "ANSIBLE_STRATEGY": "linear"} | more
     command = [str(program), *map(str, arguments)]
     settings = {name: value for name, value in env.items() if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"}
-    # All directories without an ansible.cfg share the servers started in tests/, which has none either.
+    # If `cwd` has no ansible.cfg, use a fork server started in tests/, which has none either. All such runs can then share servers.
     config_directory = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"
     free = idle_servers[json.dumps([str(config_directory), settings], sort_keys=True)]
     server = (

@@ -1,4 +1,4 @@
-"""A Python interpreter with preloaded imports, which otherwise take most of the run time of Ansible's modules and commands.
+"""A fork server that replaces `python` in tests. It preloads imports, which dominate the run time of Ansible's modules and commands.
 
 The executable is a small client. It sends its arguments, directory, environment and standard streams to a server, which forks to run them.
 """
@@ -86,7 +86,7 @@ while True:
         run(caller)
     caller.close()
 """
-#: The executable that replaces `python`.
+#: The client script that is run instead of `python`. It passes each invocation to the fork server.
 CLIENT = """#!{python} -SE
 import os, sys, _socket
 if sys.argv[1:2] and sys.argv[1].startswith("-") and sys.argv[1] != "{own}":
@@ -116,7 +116,7 @@ MODULES = ("ansible.modules", "ansible.module_utils._internal._ansiballz._loader
 
 @functools.cache
 def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
-    """Return the path of an interpreter that lives until the tests exit.
+    """Start a fork server that runs until the tests exit, and return the path of a script to use instead of `python`.
 
     It preloads the modules `loaded` from `path`, or by default the imports of Ansible's modules.
     """
@@ -194,7 +194,7 @@ class Started:
 
 
 def ansible_vault(place: Path) -> str:
-    """Write a preloaded ansible-vault to `place`, and return its path."""
+    """Write a wrapper script into `place` that runs ansible-vault through a fork server, and return the script's path."""
     program = place / "ansible-vault"
     program.write_text(
         VAULT.format(python=sys.executable, loaded=python("ansible.cli.vault"), program=Path(sys.executable).with_name("ansible-vault"))

@@ -15,9 +15,9 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
-#: Debian's packages that bin/test unpacks.
+#: The directory into which bin/test unpacks Debian packages.
 UNPACKED = ROOT / ".venv/debian"
-#: Programs whose absence skips a test. They are listed explicitly, so that a typo or a missing Holdfast script still fails it.
+#: A test is skipped only if the missing program is listed here. Any other, such as a misspelled name, fails the test.
 PROGRAMS = set(
     "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps redis-check-aof redis-cli "
     "redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare".split()
@@ -47,7 +47,7 @@ def unavailable(reason: str) -> NoReturn:
 
 
 def pytest_configure() -> None:
-    os.environ["HOLDFAST_CONTROL"] = "native"  # keep the commands under test from moving into the control container
+    os.environ["HOLDFAST_CONTROL"] = "native"  # run the commands under test directly, not inside the control container
     os.environ["PATH"] = f"{ROOT}/.venv/bin:{os.environ.get('PATH', os.defpath)}"
 
 

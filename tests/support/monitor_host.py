@@ -17,9 +17,9 @@ Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
 PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"
 ROLE = ROOT / "roles/monitoring"
 LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-#: Variables that every entry point of the role requires.
+#: Variables that every entry point of role monitoring requires.
 REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
-#: A fake systemctl that mimics Debian's Alertmanager unit: reload sends SIGHUP, and a daemon that dies from it is not restarted.
+#: A fake systemctl for Alertmanager. As with Debian's unit, reload sends SIGHUP, and does not restart a daemon that the signal kills.
 SYSTEMCTL = """#!/bin/sh
 cd {place}
 running() {{ [ -e pid ] && grep -qs '^State:.[^Z]' /proc/$(cat pid)/status; }}
@@ -50,7 +50,7 @@ def install(place: Path) -> str:
 
 
 def render(place: Path, path: str, **variables) -> None:
-    """Check the receivers as the role does, then write its files for Alertmanager."""
+    """Run role monitoring's validation of the receivers, then render its Alertmanager configuration into `place`."""
     (place / "templates").mkdir()
     tasks = [
         {"ansible.builtin.include_role": {"name": "monitoring", "tasks_from": "receivers", "public": True}},
@@ -66,7 +66,7 @@ def render(place: Path, path: str, **variables) -> None:
     (place / "ours").mkdir()
     (place / "ours/templates").symlink_to(ROLE / "templates")
     (place / "ours/play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
-    # JSON is valid YAML, so a `!unsafe ` prefix in a string can be turned into the YAML tag.
+    # JSON cannot express YAML's !unsafe tag. Tests write it as a string prefix, which is moved outside the quotes here.
     hosts = json.dumps({"all": {"hosts": {"monitor": LOCAL | REQUIRED | variables}}}, ensure_ascii=False)
     (place / "hosts.yml").write_text(hosts.replace('"!unsafe ', '!unsafe "'))
     succeeded(playbook(place / "ours/play.yml", "-i", place / "hosts.yml", PATH=path))

@@ -34,7 +34,7 @@ def render_config(place: Path, **more: Any) -> Path:
     """Render the role's templates for the lab's first monitor, using the lab inventory and playbooks/group_vars."""
     given = {
         "monitoring_wanted": True,
-        "witness_wanted": False,  # a running lab may have enabled it
+        "witness_wanted": False,  # override the inventory, in case a running lab has enabled the witness
         "monitoring_password": "people's",
         "monitoring_receivers": RECEIVERS,
         "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",

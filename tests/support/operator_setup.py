@@ -63,7 +63,7 @@ class FailingRunbook:
         self.env |= {"PATH": f"{BIN}:{os.environ['PATH']}", "HOME": str(place)}
 
     def runner(self, options: str, prompts: dict[str, str]) -> list[str]:
-        """The command for ansible-runner, which answers `prompts` at a terminal as it does for AWX."""
+        """Return an ansible-runner command that runs the runbook as AWX would. `prompts` maps each expected prompt to its answer."""
         (private := self.place / "runner/env").mkdir(parents=True)
         (private / "passwords").write_text(json.dumps(prompts))
         (private / "extravars").write_text(REASON)

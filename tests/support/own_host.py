@@ -22,7 +22,7 @@ PATH = ":".join([*map(str, UNPACKED.glob("*/usr/*bin")), "/usr/local/sbin", os.e
 
 
 class OwnHost:
-    """The sandbox. ``etc`` is mounted as its /etc, and starts as a copy of the real one."""
+    """A sandbox with its own network and mount namespaces. Its /etc is the directory ``etc``, initially a copy of the real /etc."""
 
     def __init__(self, place: Path) -> None:
         require("unshare", "ip", "ssh-keygen", UNPACKED / "openssh-server")
@@ -42,7 +42,7 @@ class OwnHost:
         self.holder.wait()
 
     def _prepare_sshd(self) -> None:
-        """Create the user, host key and directories that sshd's package would, and a login user."""
+        """Create the sshd user, host key and directories, as installing openssh-server would. Also create the login user `backup`."""
         users = [line for line in (self.etc / "passwd").read_text().splitlines() if not line.startswith(("sshd:", "backup:"))]
         users += ["sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin", "backup:x:34:34:backup:/run:/bin/sh", ""]
         (self.etc / "passwd").write_text("\n".join(users))

@@ -12,7 +12,7 @@ HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playb
 
 
 def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any):
-    """Write a playbook and an inventory into `place`, and run them with the `options` of `playbook`.
+    """Write a playbook and an inventory into `place`, and run the playbook. `options` are passed on to `playbook()`.
 
     `play` is one play, by default for all hosts and without facts, or the text of a playbook. `hosts` maps names to host variables and
     defaults to localhost; `variables` apply to all of them. Every host is this machine.

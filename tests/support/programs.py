@@ -1,4 +1,4 @@
-"""Fake executables, and the check that a command succeeded."""
+"""Helpers to write fake executables and to assert that a command succeeded."""
 
 from pathlib import Path
 from subprocess import CompletedProcess

@@ -25,12 +25,12 @@ def load(path: Path) -> Any:
 
 
 def parser_of(main: Callable[..., object], *arguments: object, prog: str = "") -> argparse.ArgumentParser:
-    """Run `main` only until a parser whose name ends with `prog` is about to parse, and return that parser."""
+    """Capture a command's argument parser: run `main`, and interrupt it when a parser whose name ends with `prog` starts parsing."""
     parse = argparse.ArgumentParser.parse_known_args
 
     def intercept(parser: argparse.ArgumentParser, *rest: Any) -> Any:
         if parser.prog.endswith(prog) and len(parser._actions) > 1:
-            raise GeneratorExit(parser)  # not an Exception, so the command's error handling lets it pass
+            raise GeneratorExit(parser)  # a BaseException, so the command's `except Exception` does not catch it
         return parse(parser, *rest)
 
     try:
@@ -82,7 +82,7 @@ def runbook_arguments() -> Names:
 
 
 def variables() -> Names:
-    """A role's variables are listed without the role's prefix."""
+    """Yield the public Ansible names, such as entry points and variables. Role variables are listed without the role's prefix."""
     for path in ROOT.glob("roles/[!_]*/meta/argument_specs.yml"):
         role = path.parents[1]
         for entry_point, spec in load(path)["argument_specs"].items():
@@ -123,7 +123,7 @@ def settings() -> Names:
 
 
 def routes() -> Names:
-    """From the OpenAPI document, which test_openapi_conformance.py compares with the running service."""
+    """Yield the HTTP API's names from the OpenAPI document. test_openapi_conformance.py checks that document against the service."""
     from holdfast.errors import ALL_ERRORS
     from holdfast.server.openapi import document
 
@@ -143,15 +143,15 @@ def routes() -> Names:
 
 
 def telemetry() -> Names:
-    """From the source, because most events need a fault to occur. Both lists include strings that only look like such names."""
+    """Yield metric and event names by searching the source, since most events occur only during faults. May include false matches."""
     for path in [*ROOT.glob("app/src/**/*.py"), *ROOT.glob("roles/*/files/holdfast-*")]:
-        if path.parent.name in ("health", "slow"):  # these commands only read metrics
+        if path.parent.name in ("health", "slow"):  # `holdfast health` and `holdfast slow` read metrics, but define none
             continue
         text = path.read_text()
         # Match a metric only where it is defined: before its help text, or in an assignment.
         yield "metrics", re.findall(r'"([a-z]+_[a-z_]+)"[,:]\s+(?:text|f?"[^"\n]* )', text)
         yield "metrics", re.findall(r'(?m)^\s*\w+ = "([a-z]+_[a-z_]+)"$', text)
-        if not path.suffix:  # scripts on hosts only write metrics
+        if not path.suffix:  # host scripts never read metrics, so any metric name in one is a definition
             yield "metrics", re.findall(r'"(holdfast_\w+)"', text)
         yield "events", re.findall(r'"([A-Z][A-Z_]+)"', text)
         yield "events", (mode + suffix for suffix in re.findall(r'f"\{\w+\}(_[A-Z_]+)"', text) for mode in ("CP", "AP"))
@@ -161,7 +161,7 @@ def telemetry() -> Names:
 
 
 def client() -> Names:
-    """Classes, their bases and attributes, and parameters. `put.1.key` is the first positional parameter of `put`."""
+    """Yield the Python client's classes, bases, attributes and parameters. `put.1.key` means that `key` is parameter 1 of `put`."""
     import holdfast_client
 
     unconnected = holdfast_client.Client("http://127.0.0.1:1", "token")

@@ -1,4 +1,4 @@
-"""Fixtures for runbook tests on real Redis nodes in two regions, and the parts of the service's test cluster that they use."""
+"""Fixtures for runbook tests on real Redis nodes in two regions. Also re-exports helpers from the service's test cluster."""
 
 import socket
 import sys
@@ -27,7 +27,7 @@ def regions(tmp_path):
 
 @pytest.fixture
 def ssh():
-    """A port that sends an SSH banner, so that hosts appear reachable."""
+    """Start a fake server that only sends an SSH banner, so that hosts appear reachable. Yields its port."""
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def greet():

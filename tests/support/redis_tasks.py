@@ -81,7 +81,7 @@ def task(file: str, name: str) -> dict[str, Any]:
 def run(
     place: Path, tasks: list[dict[str, Any]], hosts: dict[str, dict[str, int]], engine: str = "", **given: Any
 ) -> subprocess.CompletedProcess[str]:
-    """Run `tasks` on {host: {node: port}} with the variables `given`. The fake `docker` first runs the shell code `engine`."""
+    """Run `tasks` with the variables `given`. `hosts` is {host: {node: port}}. The fake `docker` runs the shell code `engine` first."""
     variables = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text()) | given
     if not (place / "files").exists():
         (place / "files").symlink_to(ROOT / "roles/redis_node/files")

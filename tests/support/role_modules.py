@@ -1,4 +1,4 @@
-"""Roles' code in tests: modules, with module_utils on the import path as under Ansible, and the shared role for copies of roles."""
+"""Helpers to import roles' Python modules and to run copies of roles. Importing this file makes the roles' module_utils importable."""
 
 import importlib.machinery
 import importlib.util
@@ -13,7 +13,7 @@ ansible.module_utils.__path__ += map(str, ROOT.glob("roles/*/module_utils"))
 
 
 def copy_common(roles: Path) -> None:
-    """Give a directory of copied roles what they depend on: role _common and the library."""
+    """Add role _common and a link to lib/, which the roles copied into `roles` depend on."""
     shutil.copytree(ROOT / "roles/_common", roles / "_common")
     roles.with_name("lib").symlink_to(ROOT / "lib")
 

@@ -61,7 +61,7 @@ def strings(document: Any, key: str = "") -> Iterator[tuple[str, str]]:
 
 
 def templates(root: Path, messages: bool = False) -> Iterator[tuple[str, str]]:
-    """Yield (file, text) for all Jinja in roles, playbooks and runbooks. Messages are included only on request."""
+    """Yield (file, text) for all Jinja in roles, playbooks and runbooks. Task messages are skipped unless `messages` is true."""
     for path in sorted(path for place in ("roles", "playbooks", "runbooks") for path in (root / place).rglob("*")):
         name = str(path.relative_to(root))
         if path.suffix == ".j2":

@@ -87,7 +87,7 @@ RUNBOOK = """
 
 
 class Runs:
-    """A directory with an inventory, the runbook and its run records."""
+    """Sets up a minimal runbook and its inventory in `place`, runs the runbook, and reads its run records."""
 
     def __init__(self, place: Path) -> None:
         self.place = place

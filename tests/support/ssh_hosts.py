@@ -74,7 +74,7 @@ class Servers:
         os.close(theirs)
         output, waiting = "", dict(typed)
         while True:
-            assert select.select([terminal], [], [], 120)[0], f"it waits for something else: {output}"
+            assert select.select([terminal], [], [], 120)[0], f"no output for 120 s, probably at an unexpected prompt: {output}"
             try:
                 output += os.read(terminal, 4096).decode()
             except OSError:  # the process has exited

@@ -80,7 +80,7 @@ class Steps:
 
     def test_a_10_mb_state_can_be_stored_and_edited(self, new_project):
         project = new_project
-        # Smaller for Terraform, which enlarges the state by indenting it.
+        # Use a smaller state for Terraform, which indents the JSON and so uploads more bytes.
         state = typical(7_000_000 if Path(project.program).name == "terraform" else 11_000_000)
         (project.directory / "large.json").write_bytes(state)
         project.init()

@@ -61,7 +61,7 @@ def test_failover_fires_the_region_alert_and_no_unrelated_alerts(failed_over):
 
 
 def test_a_stale_checkout_causes_a_warning_but_does_not_block_the_failover(failed_over):
-    """The colleague's repository lacks the commit that deployed the lab."""
+    """The colleague who ran the failover has a clone that lacks the last deployed commit."""
     assert "this checkout is stale" in failed_over[0].stdout
 
 
@@ -127,7 +127,7 @@ def test_failback_to_east_loses_no_write(lab, colleague, failed_over):
     for key, value in (("before", "the fault"), ("meanwhile", "in west")):
         assert lab.client("read").get(f"{lab.edges[-1]['cp']}/read/{key}", timeout=5).json()["value"] == value
     assert {n["role"] for n in region_status(lab, "lab-a1")["peers"].values()} == {"replica"}
-    # West's nodes should resync partially. Allow one full resync: Redis's ping, sent every 10 s, can land during a node's switch.
+    # The nodes should resync partially. Allow one full resync, which happens if Redis's 10 s replication ping lands during the switch.
     full_resyncs = [
         lab.host(h).check_output(f"docker exec {n} redis-cli --raw info stats | grep -c ^sync_full:0; true") == "0" for h, n in EAST
     ]
@@ -161,7 +161,7 @@ def test_check_mode_changes_nothing(lab):
 
 @pytest.fixture(scope="module")
 def probe(lab, tmp_path_factory):
-    """The probe's log file, a function that runs `holdfast probe` on the lab, and one that counts lost CP writes."""
+    """Provide the probe's log file, a function that runs `holdfast probe`, and a function that counts lost CP writes."""
     file = tmp_path_factory.mktemp("probe") / "probe.jsonl"
     env = {"PYTHONPATH": str(ROOT / "app/src"), "PATH": "/usr/bin:/bin"}
     access = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"]]
@@ -201,7 +201,7 @@ def test_probe_detects_the_writes_lost_by_an_unfenced_promotion(lab, probe):
 
 @pytest.mark.long
 def test_failback_replays_unreplicated_writes(lab, probe):
-    """The failback finds the writes that never reached west and stops. With replay=safe it recovers all of them."""
+    """The first failback stops, because some writes never reached west. A second one with replay=safe recovers them all."""
     _file, _command, lost = probe
     done, _ = runbook("dr_failback", to="east", confirm="east")
     assert done.returncode != 0 and "replay=safe" in done.stdout, done.stdout[-3000:]

@@ -63,7 +63,7 @@ def test_port_scan_detects_an_extra_open_port(lab):
 
 @pytest.mark.long
 def test_changing_the_rules_under_load_fails_no_request(lab):
-    """Failures during a disk stall say nothing about the rules, so such a round is repeated."""
+    """Retries if requests failed during a disk stall, because the firewall may not have caused those failures."""
     disks = Disks(lab)
     for _ in range(3):
         disks.watch()
@@ -95,13 +95,13 @@ def change_the_rules_under_load(lab) -> list[str]:
             client.join(timeout=30)
     assert back.returncode == 0, back.stdout[-3000:]
     assert all("8999" not in table(lab, name) for name in lab.serving)
-    assert all(client.done > 50 for client in clients), "the clients did not get through enough requests"
+    assert all(client.done > 50 for client in clients), "the clients completed too few requests"
     return [failure for client in clients for failure in client.failed]
 
 
 @pytest.mark.long
 def test_new_rules_are_kept_when_connecting_through_a_jump_host(lab):
-    """The control machine cannot connect to the host directly, which must not be mistaken for a lockout."""
+    """The new rules allow SSH only from the jump host. The role must not mistake that for a lockout and roll them back."""
     name, jump, data = "lab-dr1", lab.hosts["lab-ops1"]["address"], lab.data["ssh"]
     here = f"{lab.hosts[name]['address'].rpartition('.')[0]}.1"
     given = f"-o UserKnownHostsFile={data['known_hosts_file']} -o IdentitiesOnly=yes"
@@ -110,7 +110,7 @@ def test_new_rules_are_kept_when_connecting_through_a_jump_host(lab):
     succeeded(play(HOSTS, "--tags", "firewall", "--limit", name, variables={"firewall_admin_networks": [here, jump]}))
     try:
         succeeded(play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind))
-        assert not connects(lab.hosts[name]["address"], 22), "the host is reached directly, so this test shows nothing"
+        assert not connects(lab.hosts[name]["address"], 22), "precondition: direct SSH to the host must be blocked"
     finally:
         both = play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind | {"firewall_admin_networks": [here, jump]})
         back = play(HOSTS, "--tags", "firewall", "--limit", name)

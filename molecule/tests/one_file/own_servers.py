@@ -45,7 +45,7 @@ def lab_with_extra_host() -> hosts.Lab:
 
 
 class Deployer(Lab):
-    """An operator with separate working and home directories. Offers the same access to the deployment as `Lab`."""
+    """Runs holdfast-deploy as an operator with separate working and home directories, and accesses the deployment like `Lab`."""
 
     watchers = ("lab-a1", "lab-dr1")
 

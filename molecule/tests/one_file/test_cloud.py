@@ -109,7 +109,7 @@ def test_the_networks_are_private_and_do_not_hairpin(user):
     public, private = cloud.public["lab-b1"], cloud.private["lab-b1"]
     reached = {source: [cloud.reaches(source, to, 22) for to in (public, private)] for source in ("", "lab-dr1", "lab-a1")}
     assert reached == {"": [True, False], "lab-dr1": [True, False], "lab-a1": [False, True]}
-    assert user.host("lab-b1").run("getent hosts lab-ops1").rc == 0, "Docker's resolver must survive the move"
+    assert user.host("lab-b1").run("getent hosts lab-ops1").rc == 0, "Docker's DNS resolver must still work behind NAT"
 
 
 def test_init_accepts_hosts_behind_nat(user):
@@ -183,8 +183,8 @@ def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path)
         url, anonymous = f"{user.url(BALANCER)}/read/through-the-balancer", user.client(None)
         assert any(anonymous.get(url, timeout=10).status_code == 429 for _ in range(400))
         other = [*cloud.enter(OTHER_CLIENT), sys.executable, "-c", WITHOUT_TOKEN, url, user.ca_file]
-        assert subprocess.check_output(other, text=True) == "401\n", "another client has its own limit"
-        assert all_up(), "the health checks pass"
+        assert subprocess.check_output(other, text=True) == "401\n", "a second client must have its own rate limit"
+        assert all_up(), "the load balancer's health checks must pass"
     finally:
         balancer.terminate()
         balancer.wait()

@@ -17,7 +17,7 @@ def test_site_turns_empty_servers_into_a_working_service(user):
     user.init_inventory()
     output = user.run_cli(*SITE)
     assert "no standby" in output and "18 reads ok" in output, output
-    for log in (user.state_directory / "log").iterdir():  # a first deployment does all zones in one batch
+    for log in (user.state_directory / "log").iterdir():  # a first deployment sets up all zones in one batch
         assert log.read_text().count("PLAY [Deploy the app instances and edges]") == 1
     client = user.client()
     for url in (edge[mode] for edge in user.edges for mode in ("cp", "ap")):

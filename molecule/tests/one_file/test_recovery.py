@@ -32,8 +32,8 @@ from history import History
 from servers import Sshd, new_key
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
-#: The hosts that change address: inventory name -> the lab machine whose address it gets. lab-a1 is this deployment's operations host, so
-#: the registry moves too.
+#: Hosts that are recovered at a new address: inventory name -> the lab machine that has that address.
+#: Moving lab-a1 also moves the registry, because it is the operations host.
 MOVED = {"lab-a1": "lab-ops1", "lab-c1": "lab-e1"}
 REASON = "reason='a test of the lab'"
 RTO_SECONDS, RPO_SECONDS = 900, 300
@@ -42,7 +42,7 @@ NODES = ("db_g1", "db_g2", "db_g3")
 
 
 class Survivor(Deployer):
-    """An operator who keeps only what survives the disaster: the recovery kit, and the clients' token and CA certificate."""
+    """A Deployer that keeps only what survives the disaster: the recovery kit, and the clients' token and CA certificate."""
 
     def __init__(self) -> None:
         (PLACE / "control").mkdir(parents=True, exist_ok=True)
@@ -58,7 +58,7 @@ class Survivor(Deployer):
         subprocess.run(["docker", "rm", "--force", "--volumes", *self.hosts], check=True, capture_output=True)
 
     def starts_from_nothing(self) -> None:
-        """Recreate the servers empty, with a new SSH key. Reset the home directory to only that key and a new Holdfast installation."""
+        """Recreate the servers empty. Wipe the operator's home directory, then create a new SSH key and reinstall Holdfast."""
         self.loses_every_host()
         shutil.rmtree(self.place)
         self.home.mkdir(parents=True)
@@ -87,7 +87,7 @@ def recall(name: str):
 
 
 def stored_files() -> dict[Path, int]:
-    """The sizes of the repository's files. That suffices to compare them: restic names each by its checksum and never changes it."""
+    """Return the size of each repository file. Contents need no comparison, because restic names files by their checksums."""
     found = (path for path in recall("server").repositories.rglob("*") if path.is_file() and path.parent.name != "locks")
     return {path: path.stat().st_size for path in found if "-restic-temp-" not in path.name}
 
@@ -116,7 +116,7 @@ def user(link):
 
 
 def test_set_up_empty_servers_and_an_sftp_server():
-    assert (ROOT / ".venv/bin/restic").exists(), "bin/test installs it"
+    assert (ROOT / ".venv/bin/restic").exists(), "restic is missing: run bin/test to install it"
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir(mode=0o700)
     make_hosts()

@@ -84,7 +84,7 @@ def test_a_second_operator_gets_ssh_access_and_the_pushed_inventory_has_no_plain
         assert not logs_in_as_root(anna, BENS_KEY)
     commit(inventory)
     shutil.copy(BENS_KEY.with_suffix(".pub"), inventory / "operators/ben.pub")
-    assert "operators/ben.pub" in anna.run_cli("site", "-i", "mine"), "she is reminded to commit it"
+    assert "operators/ben.pub" in anna.run_cli("site", "-i", "mine"), "site must warn that the key is uncommitted"
     assert logs_in_as_root(anna, BENS_KEY)
     commit(inventory)
     shutil.rmtree(ORIGIN, ignore_errors=True)
@@ -129,7 +129,7 @@ def test_ben_can_fail_back_and_receives_earlier_records(anna, ben):
     run(ben, "dr_failback", f"to={REGION} confirm={REGION} replay=safe")
     wait_until_ready(anna)
     assert_node_count(anna, 3)
-    assert list(ben.state_directory.glob("evidence/*-restore_node/record.json")), "the record of his previous laptop came from the monitors"
+    assert list(ben.state_directory.glob("evidence/*-restore_node/record.json")), "earlier records must be fetched from the monitors"
 
 
 def test_certificates_are_renewed_and_rotated(anna, ben):
@@ -139,7 +139,7 @@ def test_certificates_are_renewed_and_rotated(anna, ben):
     assert not first & second
     run(ben, "rotate_certificates", "renew=leaves confirm=leaves")
     assert not second & served_certificates(anna)
-    wait_until_ready(anna)  # verifies against Anna's original CA
+    wait_until_ready(anna)  # this client still trusts only Anna's original CA
 
 
 def test_both_monitors_show_bens_runs(anna):

@@ -39,7 +39,7 @@ sys.path.insert(0, str(ROOT / "tests" / "repositories"))
 from servers import Sshd
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-three-sites-proof")
-#: A round trip crosses both hosts' links twice: 40 ms between a and b, 60 between a and c, 80 between b and c.
+#: The delay on each host's link. A round trip crosses both links twice: a-b takes 40 ms, a-c 60 ms and b-c 80 ms.
 ONE_WAY_MS = {"lab-a1": 5, "lab-b1": 15, "lab-c1": 25}
 FIRST, SECOND, THIRD = SERVERS
 POWER_OFF = ["sh", str(ROOT / "cli/holdfast_cli/lab/power-off.sh")]
@@ -53,13 +53,13 @@ class Operator(Deployer):
 
     def __init__(self) -> None:
         super().__init__(PLACE)
-        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
+        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic is installed there
 
     def url(self, name: str, mode: str = "cp") -> str:
         return f"https://{self.hosts[name]['address']}:{PORTS[mode]}"
 
     def sets_distance(self, one_way_ms: dict[str, int] = ONE_WAY_MS) -> None:
-        """Apply the packet delay between the sites. A restarted host has none until this runs again."""
+        """Add network latency between the sites. Call this again after a host restarts, because the restart removes its delay."""
         links = {hosts.Host(name, self.hosts[name]["address"], "", "", True): ms for name, ms in one_way_ms.items()}
         delay.set_links(Report("delay", 1), links)
 
@@ -78,7 +78,7 @@ def drill(name: str, options: str = "") -> list[str]:
 
 @contextmanager
 def clients_of(user, name: str):
-    """The Python client with its defaults, in each mode. It is connected to that site, and falls back to the DNS name."""
+    """Run a default Python client in each mode. Each connects to host `name` first, and falls back to the DNS name."""
 
     def pinned(mode):
         client = Client([user.url(name, mode), f"https://{mode}.{DOMAIN}:{PORTS[mode]}"], user.token("write"), user.ca_file)
@@ -106,7 +106,7 @@ def clients_of(user, name: str):
 
 @pytest.fixture(scope="module")
 def outside():
-    """The SFTP server and the pager, on this machine."""
+    """Start the services outside the deployment, an SFTP server and a fake pager, on this machine."""
     server, port = pickle.loads((PLACE / "outside").read_bytes())
     server.start()
     try:
@@ -136,7 +136,7 @@ def test_init_writes_the_inventory(user, outside):
     given = [f"--host={name},{user.hosts[name]['address']},{REGION},{zone}" for name, zone in SERVERS.items()]
     given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1", "--clients=any"]
     user.run_cli("init", "mine", *given, "--stretched=80", f"--domain={DOMAIN}", f"--backups={server.url}")
-    user.edit_inventory("^    backup_access: .*\n", "")  # in a terminal, site would ask for the key
+    user.edit_inventory("^    backup_access: .*\n", "")  # otherwise `site` would prompt for the SFTP key
     user.set_container_variables()
     receiver = {"name": "critical", "webhook_configs": [{"url": f"{pager.url}/page", "send_resolved": False}]}
     user.set_variables("outside", backup_access=server.authorize(user.home), monitoring_receivers=[receiver])
@@ -172,7 +172,7 @@ def test_no_alert_fires_at_rest(user):
 
 
 def test_values_of_1_mib_are_written_through_every_site(user):
-    """Without retries, which would hide a timeout."""
+    """Uses a plain HTTP client, because retries would hide a timeout."""
     client = user.client()
     for name in SERVERS:
         for mode in PORTS:
@@ -187,7 +187,7 @@ def test_values_of_1_mib_are_written_through_every_site(user):
 
 
 def test_the_isolation_ends_without_the_control_machine(user):
-    """The next drill takes over the dead run's lock."""
+    """Kills a drill while a site is isolated. A second drill takes over its lock, but fails preflight because the site is still down."""
     wait_until_ready(user)
     command = [user.deploy, *drill(THIRD, "drill_outage_seconds=15")]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.process_options) as run:
@@ -233,7 +233,7 @@ def test_paging_dns_and_health_survive_the_first_site(user, outside):
     assert last_answer(30, lambda: set(ask(server, f"cp.{DOMAIN}")[0]), left.__eq__) == left
     output = user.run_cli("health", "-i", "mine", fails=True)
     assert FIRST in output and "HTML report" in output, output
-    outside[1].wait_for("/page", f"ssh {FIRST} uptime", seconds=480)  # HostDown, after up to one group_interval
+    outside[1].wait_for("/page", f"ssh {FIRST} uptime", seconds=480)  # the HostDown alert can take a group_interval to arrive
 
 
 def test_the_first_host_is_replaced(user):
@@ -246,7 +246,7 @@ def test_the_first_host_is_replaced(user):
 
 def test_replaced_host_serves_the_old_data_and_site_is_idempotent(user):
     assert [node["state"] for node in region_status(user, FIRST)["nodes"].values()] == ["member"] * 3
-    assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", "before a read repairs it"
+    assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", "the node was not refilled"
     for mode in PORTS:
         url = f"{user.url(FIRST, mode)}/v1/kv/large-{FIRST}"
         until("the new host serves the old value", 60, lambda url=url: user.client().get(url, timeout=30).content == LARGE)

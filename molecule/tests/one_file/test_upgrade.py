@@ -21,7 +21,7 @@ REASON = "reason='a test of the upgrade'"
 
 
 class Checkout(Deployer):
-    """An operator of release f06a5c5, which ran from a checkout, with an edited copy of its example inventory."""
+    """Deploys release f06a5c5 the way its users did: from a Git checkout, with an edited copy of the example inventory."""
 
     watchers = ("lab-ops1", "lab-dr1")
 
@@ -81,7 +81,7 @@ class Checkout(Deployer):
 
 
 class Installed(Deployer):
-    """An operator of release 78c018f, which was installed with pip and created its inventory with `init`."""
+    """Deploys release 78c018f the way its users did: installed with pip, with an inventory from `init`."""
 
     def deploys_the_release(self) -> None:
         self.install("78c018f")
@@ -106,7 +106,7 @@ def user(request, tmp_path):
     own.ca_file, own.data["token_files"]["write"] = str(own.state_directory / "pki/ca.pem"), str(own.state_directory / "tokens/write")
     failed_before = request.session.testsfailed
     yield own
-    if request.session.testsfailed == failed_before:  # otherwise the hosts stay, for debugging
+    if request.session.testsfailed == failed_before:  # after a failure, keep the hosts for debugging
         subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 
 
@@ -132,4 +132,4 @@ def test_upgrade_fails_no_request_and_data_survives_a_downgrade(user, tmp_path):
     user.downgrades()  # without load, because the old releases close an edge's ports while they replace it
     wait_until_ready(user)
     assert before.missing() == []
-    assert after.missing() == [], "the release reads what this tree stored"
+    assert after.missing() == [], "the old release must read data written after the upgrade"

@@ -1,4 +1,4 @@
-"""Automatic failover on a lab with a witness (`bin/lab up --witness`). Each test starts by arming, so any can be rerun alone."""
+"""Automatic failover on a lab with a witness (`bin/lab up --witness`). Each test arms failover first, so any can be rerun alone."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
-#: The number of timed drills. Four cover both faults in both directions. Run up to twelve to get a range of RTOs for the docs.
+#: The number of timed drills. Four cover power loss and partition in both directions. Run up to twelve to measure RTOs for the docs.
 DRILLS = int(os.environ.get("AUTO_DRILLS", "4"))
 
 
@@ -75,7 +75,7 @@ def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path)
                 host.run("nft delete table inet cut")
         print(f"one-way partition: down for {max(one.downtime(since) for one in applications):.1f} s")
         assert not [write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)]
-    run = reported_runs(tmp_path)[-1]  # check before dr_follow runs, to show that the report fetches the record by itself
+    run = reported_runs(tmp_path)[-1]  # the report must fetch the failover's record itself, so check before dr_follow runs
     follow(lab, active)
     assert run["kind"] == "incident" and run["operator"].startswith(f"automatic@{standby}"), run
 
@@ -128,7 +128,7 @@ def test_maintenance_runbook_causes_no_failover(lab, name, arguments):
         rotations.runbook(name, **arguments)
 
 
-# This test must follow the maintenance runbooks, because it leaves a running version that the inventory does not describe.
+# Keep this test after the maintenance runbook tests: it leaves the hosts running a version that is not in the inventory.
 def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})

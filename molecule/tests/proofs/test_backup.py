@@ -122,7 +122,7 @@ def test_a_host_can_neither_delete_nor_overwrite_backups(lab, ops, backed_up):
 
 
 def test_firewall_blocks_the_backup_server_for_other_machines(lab, ops, backed_up):
-    """Only hosts with Redis nodes are allowed, and this machine has none."""
+    """The firewall admits only hosts that run Redis nodes, which excludes the control machine."""
     with pytest.raises(OSError, match=r"timed out|Timeout"):
         lab.client(None).get(f"https://{lab.hosts['lab-ops1']['address']}:8100/", timeout=3)
 

@@ -43,7 +43,7 @@ def test_every_node_is_in_the_repository_and_a_second_run_changes_nothing(lab, e
     listed = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
     assert {(one["host"], one["node"]) for one in listed} == expected and len(expected) == 6
     assert sorted(path.name for path in server.repositories.iterdir()) == ["_inventory", *sorted(lab.hosts)]
-    assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "it has an audit log, but no node"
+    assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "lab-ops1 must back up only its logs"
     again = play("playbooks/backup.yml", variables=variables)
     assert again.returncode == 0 and not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
@@ -76,7 +76,7 @@ def test_node_is_restored_from_the_external_repository(lab, elsewhere):
 
 
 def test_restore_drill_fails_when_the_server_is_down(lab, elsewhere):
-    """Negative control: shows that the other tests really restored from this server."""
+    """Negative control: with the external backup server stopped, the drill must not find a backup anywhere else."""
     server, _variables = elsewhere
     server.stop()
     try:

@@ -11,7 +11,7 @@ from programs import succeeded
 from regions import EVIDENCE, last_answer
 from watched import query
 
-#: Substitutions that adapt the checklist's commands to the lab. Health exits with 3 for warnings, such as DrillOverdue.
+#: Substitutions that adapt the checklist's commands to the lab. `holdfast health` may exit with 3, for warnings such as DrillOverdue.
 ON_THE_LAB = {
     "holdfast-deploy ": "bin/holdfast-deploy ",
     "-i prod": "-i inventories/lab",

@@ -1,4 +1,4 @@
-"""What running applications see of a power loss, a link cut and a switchover, with 80 ms between the regions.
+"""Measures applications' downtime and lost writes in a power loss, a partition and a switchover, with 80 ms between the regions.
 
 Needs a lab with a witness. Each test starts and ends with east active. The lines that start with RESULT are the README's figures.
 """
@@ -20,8 +20,8 @@ from holdfast_client import OutcomeUnknown
 from regions import assert_passed, runbook, set_delay, until
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
-#: Drill options with a low request rate. The applications add 30 writes a second; together with the drill's default of 100, that would
-#: saturate two cores and distort the figures.
+#: Drill options with a low request rate. The drill's default of 100 writes a second, plus 30 from the applications, would
+#: saturate two cores and distort the results.
 DRILL = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 CONNECT = "import socket, sys, time; t = time.monotonic(); socket.create_connection((sys.argv[1], 5001), 5); print(time.monotonic() - t)"
@@ -66,7 +66,7 @@ def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float
 
 
 def drill(lab, applications, name: str, to: str, follow_seconds: float, **options) -> tuple[dict, dict[str, list]]:
-    """Run a drill, and assert that every application is served within `follow_seconds` after region `to` opens.
+    """Run a drill. Assert that every application recovers within `follow_seconds` after region `to` starts accepting writes.
 
     Return the drill's record and each application's lost writes.
     """
@@ -101,7 +101,7 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
     until(switch, 90, lambda: lab.host("lab-a1").run(switch).rc == 0)
     since = time.time()
 
-    # After a power loss, a library that has just resolved the name times out on each of east's three addresses in turn.
+    # After a power loss, a client with a cached DNS answer times out on each of east's three addresses in turn.
     follow_seconds = DNS_TTL_SECONDS + 2 + (3 * TIMEOUT_SECONDS if fault == "power" else 0)
     failover, lost = drill(lab, applications, "dr_failover", "west", follow_seconds, fault=fault, **by)
     if fault == "link":
@@ -115,14 +115,14 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
         power_on(Report("distance", 1), hosts.existing(), "east")
     failback, lost = drill(lab, applications, "dr_failback", "east", DNS_TTL_SECONDS + 2, replay="safe")
     assert failback["lost_acked_total"] == 0 and not any(lost.values())
-    assert not [write for one in applications for write in one.missing(lab, lab.hosts["lab-a1"]["address"], since)], "not recovered"
+    assert not [write for one in applications for write in one.missing(lab, lab.hosts["lab-a1"]["address"], since)], "replay lost writes"
     recovered = failback["facts"]["unreplicated_writes"]
     print(f"RESULT   {recovered}")
     assert recovered["recovered"] > 0 or fault == "power"
 
 
 def test_the_drill_fails_if_the_fenced_edges_keep_their_connections(lab):
-    """Negative control: east's edges omit `Connection: close`. West's edges are unchanged, so the switchover back passes."""
+    """Negative control: removes `Connection: close` from east's edges. West's edges keep it, so switching back to east passes."""
     reload = "docker exec edge bash -c 'kill -USR2 1'"
     for name in lab.serving:
         lab.host(name).check_output(f"sed --in-place=.intact '/set-header Connection close/d' {EDGE_CONFIG} && {reload}")

@@ -14,7 +14,7 @@ CRITICAL = 'ALERTS{alertstate="firing", severity="critical"}'
 
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.alert or not fault.short], ids=lambda fault: fault.name)
 def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
-    """For a fault without an alert, only the fix is tested."""
+    """If the fault has no alert, only its suggested fix is tested."""
 
     def fires() -> bool:
         return bool(fault.alert and query(lab, MONITORS[0], f'ALERTS{{alertname="{fault.alert}", alertstate="firing"}}'))

@@ -59,5 +59,5 @@ def test_health_reports_the_running_runbook_during_failover_and_failback(lab):
         word for _, report in samples for one in report["findings"] if one["code"] == "RunbookAtWork" for word in one["what"].split()
     }
     assert {"dr_failover", "dr_failback"} <= working, working
-    assert statistics.median(durations) < WITHIN_SEC, "only outliers may be slow, on a host that is busy with the runbook"
+    assert statistics.median(durations) < WITHIN_SEC, "health must usually stay fast while a runbook runs"
     until("east serves again", 60, lambda: region_status(lab, "lab-a1")["nodes"]["db_g1"]["state"] == "member")

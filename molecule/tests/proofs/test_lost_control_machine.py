@@ -15,7 +15,7 @@ from regions import assert_passed, region_status, runbook, set_delay, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"
-#: Each command runs on a host of the new region, and exits when the switchover reaches that stage.
+#: Stage -> a command that blocks until the switchover reaches that stage. It runs on a host of the target region.
 STAGES = {
     "fenced": f"grep -qx fenced < <(timeout 300 {GUARD} state 2>&1)",
     "first worker created": "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create 2>&1)",

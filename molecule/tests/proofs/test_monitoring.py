@@ -1,4 +1,4 @@
-"""The lab's monitors: they scrape every target, other clients cannot, and alerts reach both."""
+"""Both monitors scrape every target and receive alerts. Other clients cannot read the metrics."""
 
 import json
 import shlex
@@ -69,7 +69,7 @@ def test_exporters_reject_other_client_certificates(lab):
 
 @pytest.mark.parametrize("monitor", MONITORS)
 def test_every_scrape_target_is_up(lab, monitor):
-    """This includes the certificate probes, which are first scraped a minute after startup."""
+    """Polls for a while, because the certificate probes are first scraped a minute after startup."""
     seen = last_answer(150, lambda: (len(query(lab, monitor, "count by (job) (up)")), query(lab, monitor, "up == 0")), (9, []).__eq__, 1)
     assert seen == (9, [])
 

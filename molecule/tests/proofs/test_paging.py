@@ -73,7 +73,7 @@ def test_dead_node_sends_one_notification_with_a_runbook_link_and_then_resolves(
     finally:
         host.check_output("docker start db_g2")
     until("the alert resolves", 600, lambda: "NodeDown" in pager.latest("resolved"))
-    # QuorumAtRisk is allowed as a second alert, because it adds that losing one more node would cause an outage.
+    # QuorumAtRisk may fire too. It is not a duplicate: it warns that losing one more node would cause an outage.
     assert pager.latest("firing").keys() <= {"NodeDown", "QuorumAtRisk"}
 
 

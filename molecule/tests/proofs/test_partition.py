@@ -1,4 +1,4 @@
-"""A partitioned region is fenced over SSH, serves no clients, and fails back after a name server first refuses the change."""
+"""A partitioned region is fenced over SSH and serves no clients. Failback then works, even after a name server rejects the DNS change."""
 
 import json
 import re
@@ -27,9 +27,9 @@ def cut_off(lab):
 def test_west_takes_over_from_a_region_that_is_cut_off(lab, cut_off):
     _, record = cut_off
     assert record["fault"]["kind"] == "partition"
-    assert "accept_unfenced" not in record["arguments"], "no override was needed"
+    assert "accept_unfenced" not in record["arguments"], "the failover must not need accept_unfenced"
     fences = {name: record["facts"][f"fence by {name}"]["fenced"] for name in EAST}
-    assert fences == {name: [node] for name, node in EAST.items()}, "each host reached its own node, and no other"
+    assert fences == {name: [node] for name, node in EAST.items()}, "each host must fence only its own node"
     assert 0 < record["rto_seconds"] < 120 and record["loss_window_seconds"] < 5
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/parted", timeout=5).json()["value"] == "before"
 
@@ -75,7 +75,7 @@ def test_failback_succeeds_with_the_suggested_dns_epoch(lab, refused):
     output = " ".join(refused[0].stdout.split())
     [number] = set(re.findall(r"-e dns_failover_epoch=(\d+)", output))
     assert number == "1001" and "run playbooks/names.yml" in output, output[-3000:]
-    # The fixture only edited the state file. Make the server serve it, as it would after a real DNS change.
+    # The `refused` fixture only edited the state file. Run names.yml so that the name server serves that epoch.
     succeeded(play("playbooks/names.yml", "--limit", "lab-ops1"))
     succeeded(play("playbooks/names.yml"))
     # Pass the epoch as a string, exactly as the suggested command does.

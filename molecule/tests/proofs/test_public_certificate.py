@@ -48,14 +48,14 @@ def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
             own = "".join(path.read_text() for path in ROOT.glob(".lab/extra_ca.pem"))
             (place / "extra.pem").write_text(root.decode() + pem(authority.certificate) + own)
             variables = {"acme_directory_url": f"https://{address}:{PORT}/dir", "acme_accepts_terms": True}
-            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # state from an earlier pebble
+            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # left by an earlier test run
             yield root.decode(), variables | {"extra_ca_certificates": str(place / "extra.pem")}
         finally:
             process.terminate()
 
 
 def trusting(lab, root: str) -> list[str]:
-    """The zones whose edge certificate verifies against this root alone."""
+    """Return the zones whose edge certificate is valid for a client that trusts only the CA `root`."""
     zones = []
     for name in (name for name, host in lab.hosts.items() if host["zone"]):
         try:

@@ -30,7 +30,7 @@ def empty(host: str) -> None:
 
 @pytest.fixture
 def key(lab) -> str:
-    """A key that was written before the replacement."""
+    """Write a key that must survive the host's replacement, and return its name."""
     name = f"replace-{uuid.uuid4()}"
     assert lab.client().post(f"{lab.edges[0]['cp']}/write/{name}", data="kept", timeout=10).status_code == 200
     return name

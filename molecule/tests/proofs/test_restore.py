@@ -72,7 +72,7 @@ class Writers:
 
 @contextlib.contextmanager
 def writing(lab) -> Iterator[Writers]:
-    """Write through every edge in both modes. Up to 5% may fail, to allow for requests in flight to the node."""
+    """Write through every edge in both modes during the block. Up to 5% of writes may fail, as some are in flight when the node stops."""
     wait_until_ready(lab)
     writers = Writers(lab)
     for writer in writers.all:

@@ -33,7 +33,7 @@ def write(lab, key: str, value: str) -> dict[str, str]:
 
 
 def read(lab, key: str) -> set[str]:
-    """The distinct values or error codes that the edges return in both modes; a single one if they all agree."""
+    """Read the key through every edge in both modes, and return the set of values or error codes."""
     client = lab.client()
     values = set()
     for edge in lab.edges:
@@ -45,7 +45,7 @@ def read(lab, key: str) -> set[str]:
 
 @pytest.fixture(scope="module")
 def restore_point(lab):
-    """Yields a key and a time between two writes of it. Every node has a backup from before and after that time."""
+    """Write a key twice, and yield the key and a time between the writes. Every node has backups from before and after that time."""
     write_and_back_up(lab)
     key = f"restored-{uuid.uuid4()}"
     write(lab, key, "first")
@@ -143,7 +143,7 @@ def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_poin
     assert all(node["region_epoch"] == plan["adopt"] for node in (status["nodes"] | status["peers"]).values())
     standby = lab.host("lab-dr1")
     for node in ("db_g1", "db_g2", "db_g3"):
-        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", "the standby kept an undone write"
+        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", "the standby was not restored"
     before = [name for name in lab.host("lab-a1").check_output(f"ls -A {DATA}").split() if ".before-" in name]
     run = plan["run"]
     assert f"db_g1.before-{run}" in before

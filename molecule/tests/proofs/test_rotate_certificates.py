@@ -1,4 +1,4 @@
-"""Rotates the leaf certificates and then the CA under load, checking from the network and with clients of the old CA."""
+"""Rotates the leaf certificates and then the CA under load. Checks the served certificates, and whether the old CA is still trusted."""
 
 import shutil
 import socket
@@ -31,7 +31,7 @@ def trusted(lab, host: str, port: int, ca_file: str) -> str:
 
 
 def nodes(lab) -> dict[str, str]:
-    """Each node's certificate serial number, read from another zone's host because the firewall admits no one else."""
+    """Return each node's certificate serial number. Connects from another zone's host, because the firewall blocks the control machine."""
     seen = {}
     for host, ports in NODES.items():
         other = next(name for name in NODES if name != host)
@@ -106,14 +106,14 @@ def test_accept_stage_trusts_both_cas(lab, old_ca):
 
 
 def test_use_stage_signs_with_the_new_ca(lab, old_ca):
-    """The run is killed partway and resumed. Clients without the new CA now fail, which is why the accept stage comes first."""
+    """The run is killed partway and resumed. Afterwards, clients that trust only the old CA can no longer connect."""
     before = all_serials(lab)
     with load(lab):
         killed("rotate_certificates", at="Switch to the new keys and certificates", renew="ca", stage="use", confirm="use")
         runbook("rotate_certificates", renew="ca", stage="use", confirm="use")
     assert renewed(before, all_serials(lab))
     assert set(serials(lab, str(old_ca / "ca.pem")).values()) == {""}
-    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), "the old CA's clients are still let in"
+    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), "client certificates from the old CA must still be accepted"
 
 
 def test_drop_stage_rejects_the_old_ca(lab, old_ca):

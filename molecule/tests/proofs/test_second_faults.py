@@ -1,4 +1,4 @@
-"""Disaster runbooks while one more component of the surviving side, east, is broken. Needs a lab with a witness.
+"""Runs the disaster runbooks with an additional fault in the surviving region, east. Needs a lab with a witness.
 
 Each dry run must pass, or refuse and suggest an argument or command that makes it pass. Output lines starting with RESULT say which.
 """
@@ -13,11 +13,11 @@ from clients import play, wait_until_ready
 from programs import succeeded
 from regions import region_status, runbook, switch_to, until
 
-#: Faults go on the first host, because run_once tasks run there.
+#: Inject faults on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"
 INSTANCES = "app_cp_1 app_cp_2 app_ap_1 app_ap_2"
-#: Simulates a full disk by mounting a full tmpfs on /etc/holdfast, because the lab's hosts share their real disk. Running containers keep
-#: their old mounts and are unaffected, so the "node" fault covers a node whose own disk is full.
+#: Simulates a full disk by mounting a full tmpfs on /etc/holdfast. The real disk cannot be filled, because all lab hosts share it.
+#: Running containers do not see the new mount. The "node" fault stands in for a Redis node whose own disk is full.
 FILL = """set -e; mount -t tmpfs -o size=8m full /mnt; cp -a /etc/holdfast/. /mnt; cat /dev/zero > /mnt/filler || true
 mount --bind /mnt /etc/holdfast"""
 
@@ -90,7 +90,7 @@ def gets_through(lab, faults, name, *options, **arguments):
         else:
             advice = "docker start db_g1"
             assert advice in output, done.stdout[-3000:]
-            if faults == "host":  # with this host down and another node being restored, no command can provide a quorum
+            if faults == "host":  # refusing is correct: with one host down, restoring a second node would leave no quorum
                 return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
             lab.host(FIRST).check_output(advice)
             until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))

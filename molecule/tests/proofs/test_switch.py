@@ -21,13 +21,13 @@ from programs import succeeded
 from regions import until
 from stored import Stored
 
-#: The first release. Every later version must accept its inventories, data, backups, sessions and tokens.
+#: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions and tokens.
 RELEASED = "f06a5c5"
 WANTED = {"backup_wanted": True}  # backups are disabled by default in that release's lab
 
 
 class Released(Lab):
-    """The lab of the released version, made by its own checkout in `root`."""
+    """A lab that was deployed by the first release, which is checked out in `root`."""
 
     def __init__(self, root: Path) -> None:
         super().__init__(root=root)
@@ -39,7 +39,7 @@ class Released(Lab):
         succeeded(subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
 
     def new_play(self, playbook: str, **variables: object) -> str:
-        """Run a playbook of this tree on the released inventory."""
+        """Run a playbook of the current version with the first release's inventory."""
         done = succeeded(play(playbook, variables=WANTED | variables, inventory=self.inventory))
         return done.stdout
 

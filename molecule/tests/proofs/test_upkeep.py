@@ -91,8 +91,8 @@ def test_upkeep_replaces_the_images_and_no_request_fails(lab):
     for name in (*lab.serving, "lab-dr1"):
         assert set(lab.host(name).check_output("docker ps --no-trunc --format '{{.Image}}'").split()) == set(new.values()), name
     for name in ("lab-a1", BUILDS):
-        assert lab.host(name).run("docker image inspect %s", old["redis_node"]).rc != 0, "a superseded image is removed"
-        assert lab.host(name).run("docker image inspect %s", old["app"]).rc == 0, "the previous version stays for a rollback"
+        assert lab.host(name).run("docker image inspect %s", old["redis_node"]).rc != 0, "the old Redis image must be removed"
+        assert lab.host(name).run("docker image inspect %s", old["app"]).rc == 0, "the old app image must be kept for a rollback"
     for image, pulls in ((old["redis_node"], False), (old["app"], True), (new["redis_node"], True)):
         assert (lab.host(BUILDS).run("docker pull %s", image).rc == 0) == pulls, image
     assert outdated(lab.host("lab-a1")) == set()

@@ -96,7 +96,7 @@ def test_version_that_does_not_start_is_rolled_back_without_a_failed_request(lab
     assert done.returncode != 0 and record["verdict"] == "failed"
     assert "this version does not start" in done.stdout, "the output must show the cause"
     assert versions.run() == before
-    assert versions.lock.read_text() == versions.before, "another playbook would redeploy the bad version"
+    assert versions.lock.read_text() == versions.before, "the lock file must be reverted, or the bad version would be redeployed"
 
 
 def test_version_that_fails_reads_is_rolled_back_with_the_reason(lab, versions):

@@ -23,8 +23,8 @@ LIFETIME, RENEW_BEFORE = 240, 150
 #: host_networks includes the admin network, so that this machine can read the registry's certificate even after that host reboots.
 SETTINGS = {"backup_aof_minutes": 2, "host_networks": "{{ host_addresses + firewall_admin_networks }}"}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
-#: STEADY hosts stay up. REBOOTED stays off until its certificates expire. LOST is the first monitor, which also distributes certificates,
-#: and SURVIVOR is the other monitor.
+#: Hosts by their part in the test: STEADY hosts stay up, and REBOOTED is powered off until its certificates expire.
+#: LOST is the monitor that goes down; it also distributes certificates. SURVIVOR is the other monitor.
 STEADY, REBOOTED, LOST, SURVIVOR = ("lab-a1", "lab-b1", "lab-dr1"), "lab-c1", "lab-ops1", "lab-dr1"
 
 
@@ -33,7 +33,7 @@ def step(text: str) -> None:
 
 
 def presented(lab, name: str) -> x509.Certificate:
-    """The certificate of the host's edge or registry, valid or not."""
+    """Fetch the certificate that the host's edge or registry serves, without verifying it."""
     address = lab.hosts[name]["address"], 5001 if lab.hosts[name]["zone"] else 5000
     return x509.load_pem_x509_certificate(ssl.get_server_certificate(address, timeout=10).encode())
 
@@ -58,7 +58,7 @@ def issue(lab, short: bool, **variables: object) -> None:
 
 @pytest.fixture(scope="module")
 def pager(lab) -> Iterator[Pager]:
-    for hidden in Path(lab.ca_file).parent.glob("ca.key.away"):  # left by a run that was killed
+    for hidden in Path(lab.ca_file).parent.glob("ca.key.away"):  # restore a CA key that a killed test run left hidden
         hidden.rename(hidden.with_suffix(""))
     start_hosts(lab)
     with Pager(lab.hosts[LOST]["address"].rpartition(".")[0] + ".1") as server:
@@ -81,7 +81,7 @@ def restored(lab) -> Iterator[None]:
 
 @contextlib.contextmanager
 def without_control_machine(lab) -> Iterator[None]:
-    """Hide the CA key, so that nothing can be signed. Meanwhile the test only observes, and powers hosts off and on."""
+    """Simulate an absent control machine: hide the CA key during the block, so that no certificate can be signed."""
     key = Path(lab.ca_file).with_name("ca.key")
     hidden = key.rename(key.with_name("ca.key.away"))
     try:
@@ -200,7 +200,7 @@ def test_service_fails_when_renewal_is_disabled(lab, pager):
     with pytest.raises(AssertionError) as failure:
         simulate_year(lab, pager)
     print(failure.value)
-    assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), "it failed for another reason"
+    assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), "the failure was not caused by expired certificates"
     until("the certificate expires", 60, lambda: expiry(lab, STEADY[0]) < time.time() - 1)
     with pytest.raises(OSError, match="certificate has expired"):
         lab.client().get(f"{lab.edges[0]['cp']}/health", timeout=10)

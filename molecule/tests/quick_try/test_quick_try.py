@@ -1,4 +1,4 @@
-"""The Compose quick start, tested with curl on its own host because it listens only on loopback."""
+"""The Compose quick start. It listens only on loopback, so the tests run curl on the host where it is installed."""
 
 import json
 import time

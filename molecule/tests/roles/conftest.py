@@ -1,4 +1,4 @@
-"""Fixtures of the role scenarios: the scenario's container, and further runs of its role."""
+"""Fixtures for the role scenarios: access to the scenario's container, and a way to rerun the role under test."""
 
 import json
 import os
@@ -42,7 +42,7 @@ def host(instance):
 
 @pytest.fixture(scope="session")
 def run_role(inventory):
-    """Runs an entry point of the scenario's role with extra variables."""
+    """Return a function that runs an entry point of the scenario's role with extra variables."""
 
     def run(entry_point: str = "main", **variables: object) -> subprocess.CompletedProcess[str]:
         command = ["ansible-playbook", SHARED / "entry_point.yml", "-i", inventory.parent, "-i", SHARED / "inventory.yml"]

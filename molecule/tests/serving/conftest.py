@@ -9,7 +9,7 @@ import pytest
 from clients import play
 from measured import hosts_first
 
-#: Test files that may run during the second site.yml run, except for tests marked long. They neither disrupt hosts nor measure time.
+#: Test files that neither disrupt hosts nor measure time, and so may run while site.yml runs again. Tests marked long are excluded.
 SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
 
 

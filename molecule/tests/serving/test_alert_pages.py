@@ -17,7 +17,7 @@ NAMES = {
     "mode": "cp",
     "domain": "kv.lab.test",
 }
-#: Commands that fail on a zone host are retried on these, the monitors and name servers.
+#: The hosts that are monitors and name servers. A command that fails on a zone host is retried on them.
 OTHERS = ("lab-ops1", "lab-dr1")
 #: Commands that match are skipped, because the lab runs no NTP daemon, may have no backup yet, and holds no runbook lock.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
@@ -33,7 +33,7 @@ def first_commands() -> dict[str, str]:
 
 
 def problems(lab, host_name: str, commands: Iterable[str], limit_sec: int = 120) -> dict[str, str]:
-    """The output of each command that is invalid on the host. The generous timeout only catches commands that hang."""
+    """Run the commands on the host, and return {command: output} for those with a usage or not-found error. Fail if one hangs."""
     wrong = {}
     for command in sorted(set(commands)):
         done = lab.host(host_name).run(f"timeout {limit_sec} bash -c {shlex.quote(command)} 2>&1 < /dev/null")

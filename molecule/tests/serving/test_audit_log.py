@@ -76,7 +76,7 @@ def test_sudo_commands_are_logged(lab, host_name):
 
 
 def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
-    """The zone that received the request logs it. The authorized read produces no entry."""
+    """Each rejection is logged in the zone that received the request. An authorized read is not logged."""
     name = next(name for name in lab.serving if lab.hosts[name]["zone"] == edge["zone"])
     key, token, value = f"audited-{uuid.uuid4()}", f"made-up-{uuid.uuid4()}", f"value-{uuid.uuid4()}"
     started = now()
@@ -93,7 +93,7 @@ def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
     text = lab.host(name).file(FILE).content_string
     assert token not in text and value not in text
     logged = "".join(lab.host(name).run(f"docker logs --since 2m app_{mode}_{number} 2>&1").stdout for number in (1, 2))
-    assert "AUTHENTICATION_FAILURE" in logged, "docker logs no longer shows what on-call expects there"
+    assert "AUTHENTICATION_FAILURE" in logged, "the rejection must also appear in `docker logs`"
 
 
 @pytest.mark.first_is_enough
@@ -108,7 +108,7 @@ def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an
     try:
         missed = sudo(lab, serving_name)
         time.sleep(2)
-        assert not sudo_entries(lab, serving_name, missed), "somebody else writes the file, so this test shows nothing"
+        assert not sudo_entries(lab, serving_name, missed), "precondition: nothing may be logged while rsyslog is down"
     finally:
         host.check_output("systemctl start syslog.socket rsyslog")
     wait_for(lambda: sudo_entries(lab, serving_name, missed))
@@ -124,14 +124,14 @@ def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an
 
 @pytest.mark.parametrize(("field", "refused"), [("path=/etc/passwd", False), ("pathh=/etc/passwd", True)])
 def test_auditctl_parses_the_rules_and_rejects_a_typo(lab, field, refused):
-    """The lab's kernel refuses all rules, but auditctl parses them first. The misspelled field is the negative control."""
+    """The lab's kernel cannot load audit rules, but auditctl still reports syntax errors. The misspelled field is the negative control."""
     host = lab.host(lab.serving[0])
     rules = host.file("/etc/audit/rules.d/60-holdfast.rules").content_string
     assert rules.count("\n-a ") > 20
     # -c makes auditctl continue after an error.
     host.check_output("printf '%%s' %s > /run/tried.rules", "-c\n" + rules.replace("path=/etc/passwd", field))
     errors = host.run("auditctl -R /run/tried.rules || true").stderr.splitlines()
-    assert errors, "this kernel takes rules, so the lab should load them"
+    assert errors, "this kernel accepts audit rules, so the lab should load them"
     wrong = [
         line
         for line in errors

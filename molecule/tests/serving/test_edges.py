@@ -38,7 +38,7 @@ def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
 
 
 def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
-    """The edge forwards this path, so the service must not normalize it.
+    """The edge forwards /write/../metrics as a write path, so the service must not normalize it to /metrics.
 
     The test sends raw bytes, because a client library would normalize the path first.
     """
@@ -65,7 +65,7 @@ def test_missing_or_insufficient_token_is_rejected(lab, edge, mode, role, method
 
 @pytest.mark.first_is_enough
 def test_edge_finds_a_recreated_app_instance(lab, mode):
-    """A recreated container has a new address. The other instance serves until it is ready."""
+    """A recreated container gets a new address. The zone's other instance serves requests until the new container is ready."""
     edge, host = lab.edges[0], lab.host(lab.serving[0])
     recreate = f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never app_{mode}_1"
 

@@ -17,7 +17,7 @@ def test_fault_is_reported_and_the_suggested_command_fixes_it(lab, fault):
 
 
 def test_the_repaired_node_is_backed_up_again(lab):
-    """The new backup also resets a backup unit that failed during a fault, which would otherwise raise UnitFailed in later tests."""
+    """Also serves as cleanup: a backup unit that failed during an injected fault would otherwise raise UnitFailed in later tests."""
     back_up(lab, ["lab-b1"])
     metrics = lab.host("lab-b1").file("/var/lib/prometheus/node-exporter/holdfast_backup_db_g2.prom").content_string
     assert 'holdfast_backup_last_run_success{node="db_g2"} 1' in metrics

@@ -1,4 +1,4 @@
-"""Every host, seen over SSH."""
+"""Checks the state of every deployed host over SSH."""
 
 import json
 

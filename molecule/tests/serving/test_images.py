@@ -40,7 +40,7 @@ def test_sbom_matches_the_installed_packages(lab, name):
 
 @pytest.fixture
 def derived(lab):
-    """A function that derives an image from the app's by running one command, on the operations host. Removes the images afterwards."""
+    """Yield a function that builds a variant of the app image with one extra RUN command. The variants are removed afterwards."""
     host, made = lab.host("lab-ops1"), []
     service = yaml.safe_load(LOCKED.read_text())["app"]
 

@@ -35,7 +35,7 @@ def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
         url = f"https://{place['address']}:5001/write/collected-{uuid.uuid4()}"
         version = lab.client().post(url, data="value", timeout=5).json()["version"]
         wait_for(lambda: [version] if version in lab.host(name).file("/var/log/holdfast/audit.jsonl").content_string else [])
-        assert not collected(lab, name, version), "somebody else collects, so this test shows nothing"
+        assert not collected(lab, name, version), "precondition: nothing may be collected while the collector is down"
     finally:
         monitor.check_output("systemctl start holdfast-logs-collect")
     entry, *_ = wait_for(lambda: collected(lab, name, version))  # delivery is at least once, so there may be duplicates
@@ -43,6 +43,6 @@ def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
 
 
 def test_the_firewall_opens_the_collector_to_its_hosts_only(lab, name):
-    """Even this machine is blocked, although it is in the admin network."""
+    """The control machine is blocked too, although it is in the admin network."""
     with pytest.raises(TimeoutError):
         socket.create_connection((lab.hosts[collector(lab, name)]["address"], 6514), timeout=2)

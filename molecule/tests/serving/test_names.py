@@ -55,7 +55,7 @@ def east(lab) -> set[str]:
 
 @pytest.fixture(params=SERVERS)
 def server(request, addresses, east) -> str:
-    """The address of a name server that answers with all of the region's edges."""
+    """Wait until the name server returns all of east's edges, and return its address."""
     address = addresses[request.param]
     for mode in ("cp", "ap"):
         seen = last_answer(60, lambda mode=mode: dns_query(address, f"{mode}.{DOMAIN}")[1], lambda found: found == east)
@@ -129,13 +129,13 @@ def test_dead_edge_leaves_dns_within_ten_seconds_and_returns_after_a_restart(lab
 
 @ONE_SERVER
 def test_unready_zone_leaves_dns_although_its_edge_responds(lab, addresses, east, zone_a, server):
-    """The edge forwards /health to another zone and returns 200. Only CP is down, so only the CP record changes."""
+    """With zone a's CP instances stopped, its edge forwards /health to another zone and returns 200. Only the CP record may change."""
     harmed = addresses["lab-a1"]
     zone_a.check_output("docker stop --time 1 $(docker ps -q --filter name=^app_cp_)")
     seen = last_answer(15, lambda: dns_query(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
     assert seen == east - {harmed}
     edge = next(edge for edge in lab.edges if edge["zone"] == "a")
-    assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, "the edge still answers, for another zone"
+    assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, "the edge must forward /health to another zone"
     assert dns_query(server, f"ap.{DOMAIN}")[1] == east
 
 

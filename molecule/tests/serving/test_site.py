@@ -10,7 +10,7 @@ from clients import ROOT, USERS_ENVIRONMENT, play
 
 
 def yardstick() -> float:
-    """Time a fixed CPU workload on two cores. It takes 2.3 s on the idle reference machine behind the README's figures."""
+    """Measure this machine's speed by timing a fixed workload on two cores. The README's reference machine takes 2.3 s when idle."""
     work = [sys.executable, "-c", "s = 0\nfor i in range(30_000_000): s += i"]
     started = time.monotonic()
     for process in [subprocess.Popen(work) for _ in range(2)]:

@@ -64,6 +64,6 @@ def test_checklist_reports_each_injected_fault(broken):
     assert "declared but closed: 5001, 5002" in seen[zone]
     assert list(items["Secrets are files of one user, shown nowhere"]["evidence"]) == [zone]
     assert list(items["The zone's edge is ready on both faces"]["evidence"]) == [zone]
-    # The audit check for rejected tokens may still pass, on recent log entries from the previous run, so it is not asserted.
+    # Do not assert on the checklist item for rejected tokens: log entries from the previous run can still make it pass.
     logins = items["Logins and sudo reach the host's audit log"]
     assert list(logins["evidence"]) == [zone] and logins["verdict"] == "FAIL"

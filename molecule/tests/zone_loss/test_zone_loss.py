@@ -46,7 +46,7 @@ def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaire
         client.stopping.set()
         client.join(timeout=30)
     for client, count in zip(clients, before, strict=True):
-        assert count > 5 and client.done - count > MIN_REQUESTS, "the client did not get through enough requests"
+        assert count > 5 and client.done - count > MIN_REQUESTS, "the client completed too few requests"
         assert not client.failed, client.failed[:3]
         assert client.slowest < 3.0
 
@@ -61,12 +61,12 @@ def test_playbook_names_the_host_that_is_down_and_finishes_the_others(lab, repai
     assert recap[down][4] == "1"
     for name in [*others, "lab-dr1", "lab-ops1"]:
         assert (recap[name][3], recap[name][4], recap[name][5]) == ("0", "0", "0"), recap[name][0]
-    assert int(recap[others[0]][2]) > 50, "the others ran to the end"
+    assert int(recap[others[0]][2]) > 50, "the playbook must finish on the remaining hosts"
 
 
 @pytest.mark.long
 def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
-    """The host is destroyed with its disk. The replacement's empty node votes only after it is refilled from the others."""
+    """The host is destroyed with its disk. Its new, empty node may vote only after it has copied the data from the other nodes."""
     lost, key, value = lab.serving[-1], f"lost-{uuid.uuid4()}", str(uuid.uuid4())
     assert lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data=value, timeout=5).status_code == 200
     docker("rm", "--force", "--volumes", lost)

@@ -130,12 +130,12 @@ def acme(tmp_path_factory):
 def test_the_edge_serves_the_first_ordered_certificate(acme):
     a1, _, c1 = acme.hosts
     assert c1.renew() == {"public"} and acme.served(NAMES[0]) is None
-    assert acme.served(NAMES[0], "ca.pem") == c1.certificate(), "until then, clients of the private CA are served"
+    assert acme.served(NAMES[0], "ca.pem") == c1.certificate(), "the edge must use the private CA until the first order"
     succeeded(acme.order())
     first = acme.delivered()
-    assert acme.served("c1", "ca.pem") == acme.served("127.0.0.1", "ca.pem") == c1.certificate(), "other edges, and clients by address"
+    assert acme.served("c1", "ca.pem") == acme.served("127.0.0.1", "ca.pem") == c1.certificate(), "other names must use the private CA"
     assert a1.renew() == set() and (a1.root / "etc/holdfast/edge/public/public.pem").stat().st_mode & 0o777 == 0o400
-    assert succeeded(acme.order()).stdout == "" and acme.delivered() == first, "nothing is due"
+    assert succeeded(acme.order()).stdout == "" and acme.delivered() == first, "a fresh certificate must not be renewed"
     assert acme.deploy("acme/key", "acme/edge", "acme/main").count("changed=0 ") == 3
 
 
@@ -204,7 +204,7 @@ def test_a_chain_that_clients_would_reject_is_not_installed(acme):
         acme.chain.write_text(text)
         assert c1.renew() == {"public"} and acme.served(NAMES[0]) == before
     acme.chain.write_text(pem(trusted.issue(NAMES, key=key)[0]))
-    assert acme.delivered() != before, "the control"
+    assert acme.delivered() != before, "control: a valid chain must be installed"
     acme.chain.write_text(good)
 
 

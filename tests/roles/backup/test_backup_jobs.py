@@ -142,7 +142,7 @@ def test_an_unreachable_node_fails_the_run_but_earlier_backups_are_uploaded(host
 def test_a_backup_is_retried_while_its_container_is_being_replaced(host, machine, monkeypatch, failure):
     monkeypatch.setattr(host, "REPLACEMENT_SECONDS", 0)
     machine.answer(("collect", *failure))
-    assert host.main("db_g1") == 1, "a container that does not come back fails the run"
+    assert host.main("db_g1") == 1, "the backup must fail if the container does not return"
     assert machine.subcommands() == ["collect", "collect", "stats", "backup"]
     monkeypatch.setattr(host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))}))
     assert host.main("db_g1") == 0
@@ -273,7 +273,7 @@ def test_a_drill_restores_without_a_network_and_removes_its_scratch_files(keep, 
     verified = 'holdfast_backup_verified_restore_last_success_timestamp_seconds{host="a1",node="db_g1"}'
     success = 'holdfast_backup_verified_restore_last_run_success{host="a1",node="db_g1"}'
     assert metrics[success] == 1 and abs(metrics[verified] - time.time()) < 60
-    assert drill(keep, machine, 6) == 1, "one key differs"
+    assert drill(keep, machine, 6) == 1, "the drill must fail if a restored key differs"
     again = values(machine.place / "holdfast_backup_server.prom")
     assert again[success] == 0 and again[verified] == metrics[verified]
 
@@ -281,7 +281,7 @@ def test_a_drill_restores_without_a_network_and_removes_its_scratch_files(keep, 
 @pytest.mark.parametrize("outcome", ["passed", "failed", "crashed"])
 def test_the_timer_leaves_a_record_however_the_drill_ends(keep, machine, monkeypatch, outcome):
     def restore(*_):
-        assert history.runs(keep.RECORDS)[0].drill.verdict == "interrupted", "what a kill would leave"
+        assert history.runs(keep.RECORDS)[0].drill.verdict == "interrupted", "a killed drill must leave an interrupted record"
         if outcome != "passed":
             raise keep.Failed("a key differs") if outcome == "failed" else MemoryError()
         return {}
@@ -328,7 +328,7 @@ def test_retention_keeps_three_full_days_and_then_daily_snapshots_up_to_the_limi
     assert len([age for age in ages if age < 3]) >= 3 * 24 - 4 and len(retention.snapshots) < 200
     assert 35 <= ages[-1] < 38
     gaps = [later - sooner for sooner, later in itertools.pairwise(ages)]
-    assert max(gaps) <= 1, "each snapshot covers at least the two days before it"
+    assert max(gaps) <= 1, "retained snapshots must be at most a day apart"
 
 
 def test_snapshots_of_a_lost_host_never_expire(keep):
@@ -348,7 +348,7 @@ def test_a_long_outage_does_not_age_earlier_snapshots(keep, state_survives):
     for day in range(100, 137):
         retention.add(now + day * DAY)
         expired.append(retention.run(now + day * DAY))
-    assert expired[:3] == [[]] * 3 and max(map(len, expired)) == 1, "the oldest goes each day, as if there had been no outage"
+    assert expired[:3] == [[]] * 3 and max(map(len, expired)) == 1, "at most one snapshot a day may expire after the outage"
     assert all(keep.seconds(copy["time"]) > now for copy in retention.snapshots)
 
 

@@ -112,7 +112,7 @@ def test_a_failed_reload_is_rolled_back(server):
     with pytest.raises(MODULE.Refused, match=r"rolled back"):
         server.serve("west", 2, moves=True)
     assert (server.state(), server.left_over()) == (EAST, [])
-    assert server.calls() == ["reload-zones", "reload-zones"], "the old zone is loaded again"
+    assert server.calls() == ["reload-zones", "reload-zones"], "the old zone must be reloaded"
     failing.unlink()
     server.serve("west", 2, moves=True)
     assert server.state() == WEST
@@ -162,7 +162,7 @@ def test_the_next_run_completes_an_interrupted_move(server, monkeypatch, cut_off
             server.serve("west", 2, moves=True)
     assert server.calls() == []
     assert server.serve()["changed"]
-    assert server.state() == WEST, "the interrupted move is completed, not rolled back"
+    assert server.state() == WEST, "the interrupted move must be completed, not rolled back"
     assert len(server.calls()) == 1
     assert not server.serve()["changed"]
 
@@ -186,7 +186,7 @@ def test_a_stale_server_adopts_its_peers_newer_epoch(server):
     assert server.serve(known=("west", 2))["changed"]
     assert (server.state(), server.calls()) == (WEST, ["reload-zones"])
     assert not server.serve(known=("west", 2))["changed"]
-    assert not server.serve(known=("east", 1))["changed"], "a stale peer's state is ignored"
+    assert not server.serve(known=("east", 1))["changed"], "a stale peer's state must be ignored"
     assert server.state() == WEST
 
 

@@ -81,7 +81,7 @@ def test_only_a_peer_with_a_higher_epoch_blocks_startup(peer, text, starts, caps
 def test_an_unreachable_peer_does_not_block_startup(peer, monkeypatch):
     monkeypatch.setattr(MODULE, "LOOKS", 1)
     peer.text = "west 4"
-    assert not may_start("127.0.0.2", LOOPBACK), "one that is ahead is enough"
+    assert not may_start("127.0.0.2", LOOPBACK), "one reachable peer with a newer epoch must block startup"
     peer.close()
     assert may_start(LOOPBACK)
     assert may_start()

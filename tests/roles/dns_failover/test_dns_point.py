@@ -90,7 +90,7 @@ def test_a_stale_epoch_error_suggests_an_argument_that_works(servers):
     assert code != 0 and "Epoch 2 is below 1000" in output, output
     assert "one region east, epoch 1000" in output and servers.state("one") == ("east", 1000), output
     servers.set_state("two", "east", 1000)  # bring the second server up to date, as playbooks/names.yml would
-    assert servers.move()[0] != 0, "and then the same runbook again is refused as before"
+    assert servers.move()[0] != 0, "a rerun without the suggested argument must still be refused"
     [argument] = set(re.findall(r"the same runbook with -e (\w+=\d+)", output))
     assert servers.move("-e", argument)[0] == 0
     assert servers.state("one") == servers.state("two") == ("west", 1001)

@@ -157,7 +157,7 @@ def test_a_timeout_or_malformed_response_fails_the_check(certificate, answer):
         assert await target.check() != ""
         edge.answer = edge.of("a")
         target._timeout = 30
-        assert await target.check() == "", "recovery is detected"
+        assert await target.check() == "", "the check must pass once the edge recovers"
 
     with_edge(certificate, scenario, seconds=30 if answer else 0.5)
 

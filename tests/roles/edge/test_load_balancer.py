@@ -105,12 +105,12 @@ def header(address):
 
 def test_the_service_sees_the_real_client_address_behind_a_load_balancer(stack):
     assert stack("balancer", CLIENT) == CLIENT
-    assert stack("edge", BALANCER, header(CLIENT)) == CLIENT, "version 1"
+    assert stack("edge", BALANCER, header(CLIENT)) == CLIENT, "PROXY protocol v1 must be accepted too"
 
 
 def test_clients_and_hosts_still_connect_directly(stack):
     assert stack("edge", CLIENT) == CLIENT
-    assert stack("edge", PEER, headers=FORGED) == "127.9.9.9", "a peer hands over its own client"
+    assert stack("edge", PEER, headers=FORGED) == "127.9.9.9", "the client address forwarded by a peer edge must be trusted"
 
 
 @pytest.mark.parametrize(("source", "first"), [(CLIENT, header("127.9.9.9")), (PEER, header("127.9.9.9")), (BALANCER, b"")])

@@ -131,7 +131,7 @@ def test_a_drill_publishes_its_metrics(tmp_path):
     code, output = runs.run(*drill_arguments(runs, ["one"]), confirm="")
     assert code == 0 and "drill metrics" not in output, output
     found = parse_metrics((runs.place / "scraped" / METRICS.FILE).read_text())
-    assert found["move"]["ok"] == 0, "a drill without a client was not measured"
+    assert found["move"]["ok"] == 0, "a drill without a probe must not count as passed"
     assert abs(found["move"]["at"] - time.time()) < 120
     runs.run("-e", json.dumps({"evidence_metrics_hosts": ["two"], "evidence_metrics_directory": f"{runs.place}/real"}))
     assert not (runs.place / "real").exists(), "only drills publish metrics"
@@ -141,7 +141,7 @@ def test_an_unreachable_metrics_host_only_causes_a_warning(tmp_path):
     runs = Runs(tmp_path)
     code, output = runs.run(*drill_arguments(runs, ["one", "dead"]), confirm="")
     assert code == 0 and "drill metrics on dead." in " ".join(output.split()), output
-    assert (runs.place / "scraped" / METRICS.FILE).exists(), "the other one has them"
+    assert (runs.place / "scraped" / METRICS.FILE).exists(), "the reachable host must still get the metrics"
 
 
 def stub_holdfast(tmp_path, script):
@@ -184,7 +184,7 @@ def test_an_interrupted_drill_stops_its_probe_and_publishes_a_failure(tmp_path):
     output, _ = process.communicate(timeout=100)
     assert process.returncode != 0 and "without -e drill=true" in output, output
     try:
-        assert client.wait(timeout=1) == -signal.SIGTERM, "the drill's probe was stopped"
+        assert client.wait(timeout=1) == -signal.SIGTERM, "the drill's probe must be stopped"
     finally:
         client.kill()
     found = parse_metrics(file.read_text())["move"]

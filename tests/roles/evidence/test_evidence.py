@@ -25,7 +25,7 @@ def test_a_run_that_passes_leaves_its_record_and_no_lock(runs):
     assert re.fullmatch(r"[0-9a-f]{40}(-dirty)?", record["git_commit"]) and record["inventory"].endswith("hosts.yml")
     assert record["arguments"]["zone"] == "a" and record["facts"]["serial"] == 7
     assert "hunter2" not in json.dumps(record)
-    assert "cart:" not in json.dumps(record), "user keys are redacted, even when repeated in another argument"
+    assert "cart:" not in json.dumps(record), "user keys must be redacted, even when repeated in another argument"
     assert record["fault"] == {"kind": "power", "at": "2026-11-28T00:00:00Z"} and record["rto_seconds"] == 3.5
     phases = [(phase["number"], phase["title"], phase["result"]) for phase in record["phases"]]
     assert phases == [

@@ -126,6 +126,6 @@ def test_an_isolation_with_a_time_limit_ends_by_itself(neighbours):
 
     succeeded(host.play("firewall", "isolate", **VARIABLES | {"firewall_isolation_seconds": 600}))
     assert reached(5001, 22) == ["no", "yes"]
-    assert not (host.etc / "holdfast/firewall/isolation.nft").exists(), "a reboot would isolate it again"
+    assert not (host.etc / "holdfast/firewall/isolation.nft").exists(), "a timed isolation must not survive a reboot"
     succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolation_seconds=1)))
     assert reached(5001) == ["yes"]

@@ -310,7 +310,7 @@ def test_addresses_in_ssh_lines_are_pseudonymized_before_shipping(chain, address
     accepted, failed, other = chain.collected()
     pseudonym = accepted["message"].split()[5]
     assert pseudonym.startswith("p:") and f"rhost={pseudonym} " in failed["message"] and accepted["ts"] == "2026-05-01T10:14:59.000Z"
-    assert address in other["message"], "the service pseudonymizes its own lines, if configured"
+    assert address in other["message"], "the service's lines must be shipped unchanged"
 
 
 def rsyslogd(config: Path) -> list[str | Path]:

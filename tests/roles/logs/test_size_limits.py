@@ -59,7 +59,7 @@ def test_a_flood_from_one_host_displaces_only_its_own_collected_logs(tmp_path, m
         f"a1/{today}",
         "b1/2026-01-01",
     ]
-    assert not (tmp_path / f"a1/{today}.jsonl").exists(), "a large file is closed before its day ends"
+    assert not (tmp_path / f"a1/{today}.jsonl").exists(), "an oversized file must be rotated before the day ends"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")

@@ -41,7 +41,7 @@ def test_adding_two_zones_adds_two_nodes():
 def test_departing_hosts_are_identified_by_address_and_get_no_traffic():
     result = plan(regions("abcde"), regions("abc"))
     assert (result["leaving"], result["leaving_hosts"]) == (FOUR_AND_FIVE, {address("d"): "a", address("e"): "a"})
-    assert result["during"]["west"] == regions("abcde")["west"], "replicas on a remaining host run until the end"
+    assert result["during"]["west"] == regions("abcde")["west"], "replicas on a remaining host must keep running during the change"
     assert result["during"]["east"]["edges"] == regions("abc")["east"]["edges"]
 
 
@@ -50,7 +50,7 @@ def test_departing_hosts_behind_nat_are_known_by_their_public_addresses():
     result = plan(regions("abcde"), regions("abc"), gone=["198.51.100.5"], access=access)
     assert result["leaving_hosts"] == {"198.51.100.4": "a"} and result["ssh_hosts"]["198.51.100.4"] == "db_g4.example.net"
     resumed = plan(regions("abc"), regions("abc"), note=result["note"])
-    assert resumed["during"] == result["during"], "the note remembers them after the hosts have forgotten"
+    assert resumed["during"] == result["during"], "a resumed run must recover the departing hosts from the saved note"
     placement = {zone: {"ansible_host": address(zone), "private_network": "west" if zone == "w" else "east"} for zone in "abcw"}
     from_west = topology.Topology({"zones": [*placement]}, placement).nodes(result["during"]["east"]["nodes"], "w")
     assert [node["address"] for node in from_west[3:]] == ["198.51.100.4", "198.51.100.5"]

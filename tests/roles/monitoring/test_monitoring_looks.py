@@ -189,6 +189,6 @@ def test_fired_alerts_are_found_while_one_monitor_is_down(monitor, monkeypatch):
     fired, missed = alerts.seen_by_any([unreachable, monitor], since, ["NodeDown east"])
     assert list(fired) == ["NodeDown east db_g1"] and 0 < fired["NodeDown east db_g1"] <= 120 and missed == []
     assert alerts.seen_by_any([monitor], since, ["RegionUnseen east"])[1] == ["RegionUnseen east"]
-    assert alerts.seen_by_any([monitor], time.time(), [])[0] == {}, "it fired before"
+    assert alerts.seen_by_any([monitor], time.time(), [])[0] == {}, "alerts from before the start time must be ignored"
     with pytest.raises(OSError, match=r"127\.0\.0\.1:1"):
         alerts.seen_by_any([unreachable], since, [])

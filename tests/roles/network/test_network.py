@@ -66,7 +66,7 @@ def test_ports_are_tested_at_the_address_that_the_source_host_uses():
     def targets(source, firewalled=False, **changed):
         return [one["target"] for one in network.ports(hosts(**changed), source, firewalled)]
 
-    assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], "h4 does not admit the public address of h1"
+    assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], "h4 must be skipped: it blocks h1's public address"
     assert targets("h4") == [[f"192.0.2.{n}", 6379] for n in (1, 2, 3)]
     deployed = {"firewalled": True, "deployed": True}
     assert targets("h1", h2=deployed) == [["10.0.0.3", 6379]]

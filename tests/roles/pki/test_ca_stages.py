@@ -55,9 +55,9 @@ def test_the_accept_use_and_drop_stages_replace_the_ca_and_are_idempotent(place)
     first, new = trusted(place)
     assert first == old and signs(place, old) and new.public_key() != old.public_key()
     run_ok(place, "ca_stage", "accept")
-    assert trusted(place) == [old, new], "the same new CA after an interruption"
+    assert trusted(place) == [old, new], "repeating the accept stage must reuse the new CA"
     run_ok(place, "ca")
-    assert trusted(place) == [old, new], "playbooks leave it alone meanwhile"
+    assert trusted(place) == [old, new], "an ordinary run must not change the CAs during a rotation"
     run_ok(place, "ca_stage", "use")
     assert trusted(place) == [new, old] and signs(place, new)
     run_ok(place, "ca_stage", "use")

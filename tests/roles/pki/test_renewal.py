@@ -120,7 +120,7 @@ def test_a_wrong_certificate_is_refused_and_reported(fleet):
     wrong += [{"request": one} for one in ({"names": ["DNS:c1"]}, {"host": "c1"}, {"lifetime": 900 * DAY})]
     for text in [*(signed(fleet, a1, days_ago=-0.5, **one) for one in wrong), "not a certificate"]:
         assert offer(text) == {"mismatch"} and a1.certificate() == before
-    assert offer(signed(fleet, a1, days_ago=-0.5)) == set() and a1.certificate() != before, "the control"
+    assert offer(signed(fleet, a1, days_ago=-0.5)) == set() and a1.certificate() != before, "control: a valid one is installed"
 
 
 @pytest.mark.parametrize(("own", "distributor"), [(0, 31), (-400, 0), (400, 0), (31, -400)])
@@ -150,7 +150,7 @@ def test_services_that_started_with_expired_certificates_recover(fleet):
     assert served(node, a1, "redis_node") == a1.certificate("redis_node")
     until(lambda: "Former worker" in (a1.root / "edge.log").read_text(), a1.root / "edge.log")
     assert served(edge, a1) == a1.certificate()
-    assert a1.run("holdfast-certificates-load").stdout == "" and not (a1.root / "commands").exists(), "nothing is restarted"
+    assert a1.run("holdfast-certificates-load").stdout == "" and not (a1.root / "commands").exists(), "no service may restart"
 
 
 def test_a_certificate_with_a_mismatched_key_is_not_installed_for_any_daemon(fleet):
@@ -180,16 +180,16 @@ def test_a_later_run_changes_only_what_the_inventory_changed(fleet):
     for check in (True, False):
         assert play(fleet, "pki/main", check=check).count("changed=0 ") == 3
     play(fleet, "pki/main", limit="b1")
-    assert (b1.store / "a1.json").exists(), "a host outside --limit keeps its supply"
+    assert (b1.store / "a1.json").exists(), "certificates for a host outside --limit must be kept"
     play(fleet, "pki/main", limit="a1", pki_subject_alternative_names=["DNS:other"])
     assert a1.renew() == {"mismatch"}
 
     two = [{"name": host.name, "address": host.address} for host in (a1, b1)]
     play(fleet, "pki/main", pki_hosts=["b1", "c1"], limit="b1,c1", pki_distributors=two)
     on_day(fleet, 31)
-    assert a1.renew() == {"mismatch"} and days_left(a1.certificate()) == 90, "removed from the inventory"
+    assert a1.renew() == {"mismatch"} and days_left(a1.certificate()) == 90, "a removed host must get no new certificate"
     assert c1.renew() == set() and days_left(c1.certificate()) == 120
-    assert list(c1.store.iterdir()) == [], "no longer a distributor"
+    assert list(c1.store.iterdir()) == [], "a former distributor must delete its stored certificates"
 
 
 @pytest.mark.long
@@ -253,6 +253,6 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
         for client in clients:
             client.join()
     assert failures == [] and min(map(len, seen.values())) > 4
-    assert "sync_full:1\n" in a1.redis("info", "stats") and "sync_partial_ok:0\n" in a1.redis("info", "stats"), "replication never broke"
+    assert "sync_full:1\n" in a1.redis("info", "stats") and "sync_partial_ok:0\n" in a1.redis("info", "stats"), "the replica resynced"
     assert a1.redis("client", "kill", "type", "replica") == "1" and a1.redis("set", "after", "all") == "OK"
     until(lambda: b1.redis("get", "after") == "all", b1.root / "db_g1.log")

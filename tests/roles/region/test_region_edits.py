@@ -91,7 +91,7 @@ def test_adding_zones_is_refused_before_any_change(deployed):
     hosts = deployed(THREE)
     passed, output = hosts.site(FIVE)
     assert not passed and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in output, output
-    assert hosts.site(THREE[::-1][1:] + THREE[2:])[0] is False, "the first two have changed places"
+    assert hosts.site(THREE[::-1][1:] + THREE[2:])[0] is False, "swapping the first two zones must be refused too"
     assert hosts.site(THREE)[0]
 
 
@@ -146,7 +146,7 @@ def test_settings_are_read_from_the_compose_file_if_the_container_is_gone(tmp_pa
     held = module.settings(str(tmp_path / "app.yaml"))
     assert (held["REGION"], module.names(held["NODES"])) == ("east", ["db_g1", "db_g2"])
     assert {"REGION", "NODES", "PEER_NODES"} <= set(module.settings(str(ROOT / "roles/app/templates/app.yaml.j2"))), (
-        "the real template has these settings"
+        "the real template must define these settings"
     )
 
 
@@ -168,7 +168,7 @@ def guard(**more):
 
 def test_without_guard_records_the_majority_of_hosts_decides_the_node_list():
     three, five = report(*THREE), report(*FIVE)
-    assert edits(five, five, three, five, five, names=FIVE) == [], "a host missed the run in which the region grew"
+    assert edits(five, five, three, five, five, names=FIVE) == [], "one host with an outdated node list must be outvoted"
     [refusal] = edits(five, five, three)
     assert "leaves out db_g4, db_g5" in refusal
     assert edits(report(), report(), report()) == []
@@ -198,7 +198,7 @@ def test_the_other_region_can_be_removed_only_while_this_one_is_active():
     serves = report(*THREE, guards={"db_g1": guard()})
     assert edits(serves, others=[]) == []
     second, healed = report(*THREE, guards={"db_g2": guard()}), report(*THREE, guards={"db_g3": guard(state="recovering")})
-    assert edits(serves, second, healed, others=[]) == [], "a majority votes"
+    assert edits(serves, second, healed, others=[]) == [], "a region with a voting majority must count as active"
     assert len(edits(serves, report(*THREE), healed, others=[])) == 1
     for one in (
         report(*THREE),

@@ -279,7 +279,7 @@ def test_the_epoch_skips_ahead_if_the_old_region_has_no_reachable_quorum():
     assert plan(status(peers=[UNREACHABLE, UNREACHABLE, primary()]))["epoch"] == 13
     assert plan(status(peers=[UNREACHABLE, primary(), primary()]))["epoch"] == 4
     interrupted = status([primary("west", 13, "recovering"), replica(), replica()], [UNREACHABLE] * 3, epoch=13)
-    assert plan(interrupted)["epoch"] == 13, "a resumed run does not skip ahead again"
+    assert plan(interrupted)["epoch"] == 13, "a resumed run must not skip epochs again"
 
 
 def test_a_returned_region_must_become_a_standby_before_it_can_take_over():

@@ -72,9 +72,9 @@ def test_no_more_data_is_swapped_once_a_node_votes_at_the_new_epoch(without: str
     assert (half["adopted"], half["serves"], half["voting"]) == (True, False, False)
     for third in ("recovering", "promoted"):
         promoted = plan([begun], status(7, "promoted", "promoted", third, history=7), without=without)
-        assert (promoted["adopted"], promoted["serves"]) == (True, False), "until one is a member the command is repeated"
+        assert (promoted["adopted"], promoted["serves"]) == (True, False), "the region cannot serve until a node is a member"
     other = plan([begun], status(7, "member", "member", "member", history=7), to="2026-05-01T10:15:00Z")
-    assert (other["refusals"], other["run"], other["fence"]) == ([], "mine", 8), "the earlier run counts as finished"
+    assert (other["refusals"], other["run"], other["fence"]) == ([], "mine", 8), "the earlier run must count as finished"
 
 
 @pytest.mark.parametrize("history", [{}, {"history": 5}])
@@ -118,7 +118,7 @@ def test_a_restore_can_be_abandoned_until_nodes_vote_with_the_restored_data() ->
     assert (result["refusals"], result["run"], result["abandon"], result["fence"], result["followers"]) == ([], "r2", "r2", 6, [])
     assert "lift its fence" in result["lines"][0]
     half = plan([UNFINISHED], status(6, "member", "fenced", "fenced"), to="", abandon="r2")
-    assert (half["voting"], half["fence"]) == (True, 6), "some nodes are still fenced at that epoch"
+    assert (half["voting"], half["fence"]) == (True, 6), "the epoch of the remaining fences must be used"
     assert "-e undo=r2" in plan([UNFINISHED], status(7, *["member"] * 3, history=7), to="", abandon="r2")["refusals"][0]
     assert "run is: none" in plan([ENDED], to="", abandon="r1")["refusals"][0]
     abandoned = {"run": "r2", "to": "", "undo": "", "fence": 6, "ended": True, "abandoned": True}
@@ -179,7 +179,7 @@ def test_the_standby_has_caught_up_when_every_replica_has_the_new_epoch() -> Non
     assert filters.restore_region_followed({"peers": replicas}, 7, ["a", "b", "c"])
     for wrong in (node("fenced", "replica", epoch=6, link="up"), node("promoted", "replica", epoch=7, link="down"), {"reachable": False}):
         assert not filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b", "c"])
-        assert filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b"]), "c did not follow before"
+        assert filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b"]), "unlisted replicas must be ignored"
 
 
 def test_only_replicas_connected_at_the_start_are_awaited() -> None:
@@ -193,7 +193,7 @@ def test_a_node_counts_as_fenced_if_any_host_sees_it_fenced_at_the_epoch() -> No
     missed = {"nodes": FENCED["nodes"] | {"b": node("member", epoch=5), "c": {"reachable": False}}}
     assert filters.restore_region_fenced([missed], 6) == ["a"]
     assert filters.restore_region_fenced([missed], 7) == []
-    assert filters.restore_region_fenced([missed, FENCED], 6) == ["a", "b", "c"], "another host may see more"
+    assert filters.restore_region_fenced([missed, FENCED], 6) == ["a", "b", "c"], "all hosts' reports must be combined"
 
 
 def test_a_partly_lifted_fence_is_detected() -> None:
@@ -211,7 +211,7 @@ def test_the_preview_counts_changes_per_node_and_mode() -> None:
     )
     assert lines[0] == f"a CP: 2 keys get an older value, 3 disappear, 4 come back, 1 stay; newest write undone: {TO}"
     assert lines[1].startswith("a AP: 0 keys")
-    assert lines[2:] == [], "these lines are recorded, so they must contain no key"
+    assert lines[2:] == [], "the preview is recorded, so it must not list user keys"
     reports = [{"node": "a", "cp": counts, "ap": quiet, "examples": [{"face": "cp", "key": "k", "what": "gone"}]}]
     assert filters.restore_region_examples(reports) == ["for example: cp:k (gone)"]
     assert filters.restore_region_examples([]) == []

@@ -44,7 +44,7 @@ def test_the_plan_distinguishes_an_empty_host_from_a_running_one():
     empty = plan("b1", b1=EMPTY)
     assert (empty["refusal"], empty["lives"], empty["before"], empty["nodes"], empty["votes"]) == ("", False, "", ["db_g2"], True)
     assert plan("b1")["lives"]
-    assert not plan("b1", b1=deployed("b1") | {"work": "replace"})["lives"], "an interrupted run is resumed"
+    assert not plan("b1", b1=deployed("b1") | {"work": "replace"})["lives"], "a half-replaced host must not count as running"
 
 
 def test_a_reachable_deployed_peer_is_chosen_for_queries():

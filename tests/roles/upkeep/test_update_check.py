@@ -35,7 +35,7 @@ def check(tmp_path, monkeypatch):
 
 def test_an_update_is_pending_from_its_first_sighting_until_the_image_is_replaced(check):
     assert IMAGE not in check(0)
-    assert IMAGE not in check(0.5, PENDING), "an image is checked once a day"
+    assert IMAGE not in check(0.5, PENDING), "an image must be checked at most once a day"
     assert check(1, PENDING)[IMAGE] == check(2, NO_MIRROR)[IMAGE] == check(3, listing="exit 1")[IMAGE] == 1
     assert check(4, PENDING, f"echo {NEW_APP} {APP}")[IMAGE] == 1
     assert IMAGE not in check(6, CLEAN, f"echo {NEW_APP}")

@@ -30,7 +30,7 @@ def test_only_hosts_with_pending_work_are_updated():
 def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     hosts = {"a1": todo("just-out"), "b1": todo(begun=True), "c1": todo("libc6", begun=True)}
     for reboot in ("", "true"):
-        assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], "b1 may be out of service, so a1 must not leave"
+        assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], "unfinished hosts may be down, so a1 must not be drained"
 
 
 @pytest.mark.parametrize(

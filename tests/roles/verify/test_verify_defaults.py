@@ -119,14 +119,14 @@ def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
     services = {name: one for s in COMPOSE for name, one in yaml.safe_load((tmp_path / s.stem).read_text())["services"].items()}
     assert {"app_cp_1", "backup_db_g1", "db_g1", "edge", "metrics"} <= set(services)
     assert {name: wrong for name, service in services.items() if (wrong := service_faults(service))} == {}
-    assert len(service_faults({"image": "app", "user": "0"})) == 7, "the control"
+    assert len(service_faults({"image": "app", "user": "0"})) == 7, "control: an unconfined service must break every rule"
 
 
 def test_every_docker_run_meets_the_container_rules():
     found = [(name, run_faults(command)) for name, command in docker_runs()]
     assert [(name, wrong) for name, wrong in found if wrong != EXEMPT.get(name, set())] == []
     assert {name for name, _ in found} > set(EXEMPT) | {"restore/tasks/build.yml", "backup/files/holdfast-backup-keep"}
-    assert len(run_faults("docker run --rm --user 0 image")) == 7, "the control"
+    assert len(run_faults("docker run --rm --user 0 image")) == 7, "control: an unconfined container must break every rule"
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(
     before = version({"app": image("a")}, since="1", settings={"all": recorded})
     back = rendered(tmp_path / "back", **several | versions.versions_values(before, "one"))
     assert back["settings"] == recorded
-    assert back["version"] == "aaaaaaaa-8978a0" != two["version"], "the name that releases without app_workers gave the defaults"
+    assert back["version"] == "aaaaaaaa-8978a0" != two["version"], "default settings must keep their released version name"
     known = versions.versions_left([before], version(OLD, settings={"all": two["settings"]}), "2", "run", "slow")
     assert versions.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
@@ -114,11 +114,11 @@ def test_components_that_differ_from_the_target_are_outdated():
     here, named = host(OLD), "aaaaaaaa-111111"
     assert versions.versions_behind(here, named, OLD) == []
     assert versions.versions_behind(here, named, NEW) == ["app"]
-    assert versions.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "other settings"
+    assert versions.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "different settings must make the app outdated"
     assert versions.versions_behind(here, named, OLD | {"edge": "another"}) == ["edge"]
-    assert versions.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one instance runs another version"
+    assert versions.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one outdated instance must count"
     surplus = versions.versions_here(["app_cp_1 x v", "app_cp_3 y w", "edge e "], {"settings": {"app_replicas": 1}})
-    assert versions.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "an instance that the inventory has no more"
+    assert versions.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "surplus instances must be ignored"
 
 
 def test_the_previous_version_is_known_after_an_interrupted_rollout():
@@ -128,7 +128,7 @@ def test_the_previous_version_is_known_after_an_interrupted_rollout():
     assert (first["images"], first["settings"], first["sources"]) == (OLD, {"all": TUNED}, {"edge": "e"})
     assert versions.versions_running({"a": new, "b": host(OLD)}, known, LOCKED) == known[0]
     by_hand = versions.versions_running({"a": new, "b": new}, known, LOCKED)
-    assert (by_hand["images"], by_hand["sources"]) == (NEW, LOCKED["sources"]), "the record is behind"
+    assert (by_hand["images"], by_hand["sources"]) == (NEW, LOCKED["sources"]), "an unrecorded version must be detected"
 
 
 def test_per_host_settings_are_preserved():
@@ -154,7 +154,7 @@ def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
 
     rolled_back = versions.versions_left(known, new, "4", "run", "slow")
     assert chosen({"a": runs_old, "b": runs_new}, rolled_back) == ("bbbbbbbb-111111", "aaaaaaaa-111111"), (
-        "an interrupted rollback is resumed"
+        "an interrupted rollback must be resumed"
     )
     assert chosen({"a": runs_old}, versions.versions_recorded(rolled_back, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
     assert chosen({"a": runs_old}, rolled_back, "bbbbbbbb-111111")[1] == "bbbbbbbb-111111", (
@@ -166,7 +166,7 @@ def test_the_record_tracks_current_and_rolled_back_versions():
     old, new = version(OLD), version(NEW, "bbbbbbbb-111111")
     known = versions.versions_recorded(versions.versions_recorded([], old, "1"), new, "2")
     assert [(one["version"], one["since"]) for one in known] == [("bbbbbbbb-111111", "2"), ("aaaaaaaa-111111", "1")]
-    assert versions.versions_recorded(known, new, "3") == known, "a second run changes nothing"
+    assert versions.versions_recorded(known, new, "3") == known, "recording the same version again must change nothing"
     rolled_back = versions.versions_left(known, new, "4", "run", "slow")
     assert rolled_back[0]["left"] == {"at": "4", "run": "run", "why": "slow"}
     assert versions.versions_current(rolled_back)["version"] == "aaaaaaaa-111111"
@@ -181,7 +181,7 @@ def test_rolled_back_settings_are_recognized_and_the_running_values_suggested():
     assert (again["version"], again["runs"]) == ("aaaaaaaa-222222", {"app_log_level": "INFO"})
     assert versions.versions_again(known, TUNED, "a") == {} == versions.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
     same_settings = versions.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
-    assert versions.versions_again(same_settings, TUNED, "a") == {}, "only the image differed"
+    assert versions.versions_again(same_settings, TUNED, "a") == {}, "an image-only rollback must not flag the settings"
 
 
 def test_an_image_hash_selects_a_version_unless_it_is_ambiguous():

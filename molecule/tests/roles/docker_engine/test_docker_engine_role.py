@@ -1,4 +1,4 @@
-"""Role docker_engine: the daemon's settings as a container experiences them, registry access and the Compose project."""
+"""Role docker_engine: the effect of the daemon's settings on containers, registry access and the Compose project."""
 
 import json
 

@@ -68,7 +68,7 @@ def test_certificate_is_from_the_private_ca_and_tls_1_2_is_the_minimum(address, 
     with pytest.raises(ssl.SSLCertVerificationError):
         handshake(address, PORTS[mode], address, ssl.create_default_context())
     context = ssl.create_default_context(cafile=ca_file)
-    context.set_ciphers("ALL:@SECLEVEL=0")  # or the client itself would refuse TLS 1.1
+    context.set_ciphers("ALL:@SECLEVEL=0")  # otherwise the client would refuse TLS 1.1 before the edge does
     context.minimum_version, context.maximum_version = ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_2
     handshake(address, PORTS[mode], address, context)
     context.maximum_version = ssl.TLSVersion.TLSv1_1

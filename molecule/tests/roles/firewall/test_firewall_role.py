@@ -20,7 +20,7 @@ def rules(host) -> str:
 
 @pytest.fixture
 def neighbour(host):
-    """A network namespace inside the container, at 192.0.2.2, that routes everything to the host."""
+    """Simulate another machine on the host's network, with a namespace at 192.0.2.2. Yields a function that connects from there."""
     for command in (
         "ip netns add neighbour",
         "ip link add lan0 type veth peer name eth0 netns neighbour",
@@ -83,7 +83,7 @@ def test_rules_that_block_ssh_are_rolled_back(host, address, run_role):
     assert last_answer(120, lambda: connects(address, 22), bool)
     assert rules(host) == before
     host.check_output("systemctl restart holdfast-firewall")
-    assert rules(host) == before, "the next boot would load other rules"
+    assert rules(host) == before, "the rules on disk were not rolled back"
     succeeded(run_role())
 
 
