@@ -47,10 +47,10 @@ def test_no_phase_begins_after_one_that_failed(stage, runbook):
         assert result.code == 2 and result.reached == [other for other in baseline.reached if other <= play], result.output
         phase = f"phase {phase_of(plays(runbook)[play])}"
         assert f"The run ended in {phase}, as {host} failed at" in result.output and "INCOMPLETE" not in result.output, result.output
-        assert result.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
+        assert result.records or phase == "phase 1 Open", "a run that has locked a host must leave a record"
         for record in result.records:
             assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), record
-            assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), "the lock is freed"
+            assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), "the lock must be released"
 
 
 @pytest.mark.parametrize("runbook", EACH_RUNBOOK)

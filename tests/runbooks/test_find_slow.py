@@ -100,7 +100,7 @@ INSTANCES = ["app_ap_1", "app_cp_1", "app_replicate"]
 def test_a_zones_app_instances_stop_before_its_node(zones):
     out = zones.run(out="a1")
     assert out.code == 0 and zones.docker_calls() == [f"stop a1 {name}" for name in [*INSTANCES, "db_g1"]], out.output
-    assert "not running" in out.output, "the table after the change"
+    assert "not running" in out.output, "the output must show the status after the zone was stopped"
     for part in zones.states.iterdir():
         part.unlink()
 

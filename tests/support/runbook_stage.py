@@ -45,8 +45,8 @@ RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
         "drill_zone": "b",
         "confirm": "b",
         "drills_allowed": True,
-        "evidence_drill": False,  # no probe runs here
-        "drill_zone_target": {"host": "b1"},  # not in ROLE_FACTS, where it would make every drill a zone drill
+        "evidence_drill": False,  # the stub roles start no probe, so there is nothing to measure
+        "drill_zone_target": {"host": "b1"},  # set here, because in ROLE_FACTS it would turn every drill into a zone drill
     },
 }
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
@@ -102,7 +102,7 @@ ROLE_FACTS: dict[str, Any] = {
     },
     "upkeep_replace_steps": ["make b1 of the empty host"],
 }
-#: The action behind every stub role: logs the call, and injects failures.
+#: The action plugin that every stub role calls. It logs the call, and injects failures.
 CALL = """
 from pathlib import Path
 from ansible.errors import AnsibleConnectionFailure
@@ -196,7 +196,7 @@ class Run:
         return list(dict.fromkeys(host for number, _, host in self.called if number == play))
 
     def first_call(self, play: int) -> tuple[str, str]:
-        """Return (call, host) for the play's first role call on its last host. Pass `call` as `broken` to make it fail."""
+        """Return (call, host) for the play's first role call, on the last host that made it. `run(broken=call)` makes that call fail."""
         first = next(entry for number, entry, _ in self.called if number == play)
         host = [host for number, entry, host in self.called if (number, entry) == (play, first)][-1]
         return f"{self.begin[play]}|{first}|{host}", host

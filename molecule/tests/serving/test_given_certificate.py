@@ -23,7 +23,7 @@ print(json.dumps({f"{r[0]}/{r[1]}": r[17] for r in rows}))
 
 
 def states(host) -> dict[str, str]:
-    """server -> UP or DOWN, as HAProxy sees it."""
+    """Return HAProxy's health status (UP or DOWN) for each backend server."""
     return json.loads(host.check_output("python3 -c %s", STATES))
 
 
@@ -69,7 +69,7 @@ def test_other_zones_forward_to_an_edge_with_a_custom_certificate(lab, given):
 
 @pytest.mark.long
 def test_mismatched_key_is_refused_before_any_change(lab, tmp_path):
-    """tests/playbooks/test_certificates.py covers each kind of invalid certificate. This checks that site.yml as a whole stops."""
+    """Checks that the whole of site.yml stops. tests/playbooks/test_certificates.py covers each kind of invalid certificate."""
     zone = lab.serving[0]
     custom = Given(tmp_path, NAME)
     custom.write("key", pem(Authority("x").key))

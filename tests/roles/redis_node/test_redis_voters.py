@@ -67,7 +67,7 @@ def test_the_last_confirmed_node_may_not_restart():
 def test_restarted_peers_count_immediately_if_confirmation_is_not_required():
     started = {"confirmed": "earlier"}
     assert check_restart(confirmed=False, db_g2=started, db_g3=started).why == ""
-    assert check_restart(db_g2={"confirmed": ""}).why == "", "a guard that predates the standby region"
+    assert check_restart(db_g2={"confirmed": ""}).why == "", "a guard written before the standby was added must count"
 
 
 def test_promoted_nodes_vote():
