@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from queue import Empty
 from types import SimpleNamespace
 from typing import Any
 from unittest import mock
@@ -19,10 +20,11 @@ from ap_node import ApNode
 from ap_world import Result
 from events import Events
 
-from holdfast.ap import clocks, service
+from holdfast.ap import clocks, route, service
 from holdfast.ap.clock_watch import ClockWatch
 from holdfast.ap.sessions import Session
 from holdfast.errors import ServiceError
+from holdfast.nodes import scripts
 from holdfast.nodes.command import Answer, Failed
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.ticks import PERIOD_SEC
@@ -69,8 +71,24 @@ class Write:
     minted: list[str] = field(default_factory=list)
 
 
+class Replies(list[Any]):
+    """A queue whose ``get`` advances simulated time."""
+
+    put = list.append
+
+    def __init__(self, events: Events) -> None:
+        self.events = events
+
+    def get(self, timeout: float) -> Any:
+        if not self:
+            self.events.run(self.events.now + timeout * SECOND, stop=self)
+        if not self:
+            raise Empty
+        return self.pop(0)
+
+
 class Instance:
-    """A simulated `holdfast serve` process. It also acts as ApService's ``Nodes``: ``call`` advances simulated time."""
+    """A simulated `holdfast serve` process. It also acts as ApService's ``Nodes``."""
 
     def __init__(self, world: ApFallbackWorld, local: str) -> None:
         self.world, self.events, self.names = world, world.events, tuple(world.nodes)
@@ -103,32 +121,32 @@ class Instance:
         self._carry(node, "requests", lambda: self._carry(node, "replies", answered, self.world.nodes[node].clock()))
         self.events.at(PERIOD_SEC * SECOND, self._read_clock, node)
 
-    def call(
-        self, node: str, _script: Any, _keys: Any, args: list[Any], until: float, _screen: None
-    ) -> Answer | Failed:
+    def send(self, node: str, script: Any, _keys: Any, args: list[Any], _until: float, done: Any) -> Any:
+        if script is scripts.CLOCK_READ:
+            self._carry(node, "requests", self._carry, node, "replies", done, Answer([]))
+            return None
         _kind, value, key, floor, _drift, latest = args[6:]
-        write, results = self.world.writes[-1], []
+        write = self.world.writes[-1]
 
         def execute() -> None:
             """Execute the write on the node, as ap_write.lua does."""
             target = self.world.nodes[node]
             if latest != "" and target.clock() > latest:
                 self.events.count("late request refused")
-                self._carry(node, "replies", results.append, Failed("late", True))
+                self._carry(node, "replies", done, Failed("late", True))
                 return
             version, sequence, incarnation = target.write(key, value, (int(floor[:12], 16), int(floor[12:], 16)))
             self.events.note(node, "minted", version, "for", value)
             write.minted.append(version)
             reply = Answer([version.encode(), b"%d" % sequence, incarnation.encode(), b"0"])
-            self._carry(node, "replies", results.append, reply)
+            self._carry(node, "replies", done, reply)
 
         self._carry(node, "requests", execute)
         # A connection reset does not stop the request from arriving.
         if self.events.random.random() < (0.3 if self.delays[node, "requests"] else 0.02):
             self.events.fault("connection reset", self.local, node)
-            self.events.at(0.1, results.append, Failed("reset", False))
-        self.events.run(until * SECOND, stop=results)
-        return results[0] if results else Failed("timeout", False)
+            self.events.at(0.1, done, Failed("reset", False))
+        return SimpleNamespace()
 
 
 class ApFallbackWorld:
@@ -149,8 +167,10 @@ class ApFallbackWorld:
         clock = SimpleNamespace(
             monotonic=lambda: events.now / SECOND, sleep=lambda seconds: events.run(events.now + seconds * SECOND)
         )
+        queue = SimpleNamespace(SimpleQueue=lambda: Replies(events), Empty=Empty)
         with ExitStack() as patches:
-            for patch in [(service, "time", clock), *(REPLACED[control] for control in self.controls)]:
+            fakes = [(service, "time", clock), (route, "time", clock), (route, "queue", queue)]
+            for patch in [*fakes, *(REPLACED[control] for control in self.controls)]:
                 patches.enter_context(mock.patch.object(*patch))
             self._next_fault()
             for _ in range(WRITES):

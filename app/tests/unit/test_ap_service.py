@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from holdfast.ap.service import ApService
 from holdfast.ap.sessions import Session
 from holdfast.errors import OutcomeUnknown
+from holdfast.nodes import scripts
 from holdfast.nodes.command import Answer, Failed
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.nodes.pool import Result
@@ -42,9 +44,9 @@ class Nodes:
     def guard_state(self, _node: str) -> str:
         return MEMBER
 
-    def call(self, node: str, *_request: Any) -> Result:
+    def send(self, node: str, _script: Any, _keys: Any, _args: Any, _deadline: float, done: Any) -> None:
         self.asked.append(node)
-        return self.results.get(node, Answer([VERSION.encode(), b"1", b"inc", b"0"]))
+        done(self.results.get(node, Answer([VERSION.encode(), b"1", b"inc", b"0"])))
 
 
 def write(nodes: Nodes, *known: str) -> None:
@@ -103,3 +105,17 @@ def test_a_session_that_wrote_to_a_lost_incarnation_still_reads_its_newer_writes
     ended = Session({"a": ("before", 9), "b": ("inc-b", 1)}, frozenset({"b"}))
     assert read(ended, a=read_reply("a", 1), b=read_reply("b", 1)) == ("b", False)
     assert read(ended, a=read_reply("a", 1, b=1), b=read_reply("b", 1)) == ("a", False)
+
+
+def test_a_read_returns_to_its_first_node_if_that_resumes_and_the_second_stalls() -> None:
+    class Alternating(Nodes):
+        def send(self, node: str, script: Any, _keys: Any, _args: Any, _deadline: float, done: Any) -> Any:
+            if script is scripts.AP_READ:
+                self.asked.append(node)
+            if node == ("a" if "b" in self.asked else "b"):
+                done(read_reply(node, 1))
+            return SimpleNamespace()
+
+    nodes = Alternating()
+    assert ApService(nodes, "a", 3.0, 1000, 500).read("k", None, True).source == "a"  # type: ignore[arg-type]
+    assert nodes.asked == ["a", "b", "a"]

@@ -13,10 +13,10 @@ from ..errors import INDEXING, STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced,
 from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import FULL, Admit, Answer, Failed
-from ..nodes.guard import Guard
 from ..nodes.pool import Nodes, Refused, Result
 from ..versions import TOMBSTONE, VALUE, ZERO, hlc_of
 from .positions import Position, parse_peers, staleness, unmet, worst
+from .route import Route
 from .session_records import ClientCookie, Records
 from .sessions import Session, home_of
 
@@ -24,8 +24,6 @@ from .sessions import Session, home_of
 SESSION_WAIT_SHARE = 0.25
 SESSION_POLL_SEC = 0.02
 _NOT_ADMITTED = Failed("no_room", True)
-#: A script's arguments after the guard's, or a function that builds them from the call's monotonic deadline.
-Arguments = list[Any] | Callable[[float], list[Any]]
 
 
 @dataclass(slots=True)
@@ -111,7 +109,7 @@ class ApService:
         self._drift = max_clock_drift_ms
         self._hlc = ZERO
         self._lock = BriefLock()
-        self._records = Records(self._call, session_ttl_sec)
+        self._records = Records(self._call_for_session, session_ttl_sec)
 
     def write(
         self,
@@ -180,8 +178,9 @@ class ApService:
         screen = partial(_screen_page, admit) if admit else None
         reasons: list[str] = []
         indexing = False
-        for node in self._order:
-            result = self._call(node, scripts.AP_LIST, [scripts.GUARD, scripts.PEERS], args, deadline, screen=screen)
+        route = Route(self._nodes, self._order, deadline, self._timeout)
+        for node in route:
+            result = route.call(node, scripts.AP_LIST, [scripts.GUARD, scripts.PEERS], args, screen)
             if result is _NOT_ADMITTED:
                 raise NoRoom
             if not isinstance(result, Answer):
@@ -223,8 +222,8 @@ class ApService:
         deadlines: dict[str, tuple[float, int | None]] = {}
         abandoned = ZERO
         session_write = self._records.for_write(client_cookie) if client_cookie is not None else None
-        order = self._by_clock(self._order)
-        for node in order:
+        route = Route(self._nodes, self._by_clock(self._order), deadline, self._timeout)
+        for node in route:
             update = session_write.update_for(node, deadline) if session_write is not None else None
             with self._lock:
                 floor = max(self._hlc, abandoned, session.hlc, update.hlc if update is not None else ZERO)
@@ -233,7 +232,7 @@ class ApService:
             if update is not None:
                 keys, session_args = [*keys, scripts.session_key(update.identity)], list(update.arguments)
             args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], session_args, deadlines)
-            result = self._call(node, script, keys, args, deadline, order[-1])
+            result = route.call(node, script, keys, args)
             if isinstance(result, Answer):
                 version, sequence, incarnation, prolonged, *expires = map(bytes.decode, result.value)
                 self._remember(version)
@@ -246,7 +245,7 @@ class ApService:
                 # A retry may write the value twice, with two versions. The abandoned one must not beat later writes.
                 maybe_stored = True
                 until, latest = deadlines[node]
-                if latest is None or node == order[-1]:
+                if latest is None or not route.untried:
                     break
                 abandoned = max(abandoned, _outlast(result, until, latest))
         if maybe_stored:
@@ -269,8 +268,9 @@ class ApService:
 
     def _read_first(self, key: str, deadline: float, admit: Admit | None, identity: str | None) -> _ReadReply:
         reasons: list[str] = []
-        for node in self._order:
-            reply = self._read_at(node, key, deadline, admit, identity)
+        route = Route(self._nodes, self._order, deadline, self._timeout)
+        for node in route:
+            reply = self._read_at(node, key, route, admit, identity)
             if isinstance(reply, _ReadReply):
                 return reply
             reasons.append(f"{node}: {_failure_reason(reply)}")
@@ -293,12 +293,12 @@ class ApService:
             if time.monotonic() + SESSION_POLL_SEC >= wait_until or not self._can_arrive(live, missing):
                 break
             time.sleep(SESSION_POLL_SEC)
-            retry = self._read_at(reply.node, key, deadline, admit)
+            retry = self._read_at(reply.node, key, self._detour(reply.node, deadline), admit)
             if not isinstance(retry, _ReadReply):
                 break
             reply = retry
         for origin in sorted(missing & set(self._nodes.names) - {reply.node}):
-            remote = self._read_at(origin, key, deadline, admit) if origin in missing else None
+            remote = self._read_at(origin, key, self._detour(origin, deadline), admit) if origin in missing else None
             # Require a strict subset: an origin that merely misses fewer writes may lack some that this node has.
             if isinstance(remote, _ReadReply) and (lacks := _missing(live, remote)) < missing:
                 reply, missing = remote, lacks
@@ -312,15 +312,13 @@ class ApService:
         return any(g is not None and g.incarnation == session.writes[o][0] for o, g in guards.items())
 
     def _read_at(
-        self, node: str, key: str, deadline: float, admit: Admit | None, identity: str | None = None
+        self, node: str, key: str, route: Route, admit: Admit | None, identity: str | None = None
     ) -> _ReadReply | Refused | Failed:
         keys = [scripts.GUARD, scripts.ap_key(key), scripts.AP_STATE, scripts.PEERS, scripts.PARKED]
         args: list[Any] = []
         if identity is not None and home_of(identity) == node:
             keys, args = [*keys, scripts.session_key(identity)], [self._records.ttl_ms]
-        result = self._call(
-            node, scripts.AP_READ, keys, args, deadline, screen=partial(_screen, admit) if admit else None
-        )
+        result = route.call(node, scripts.AP_READ, keys, args, partial(_screen, admit) if admit else None)
         if not isinstance(result, Answer):
             if result is _NOT_ADMITTED:
                 raise NoRoom
@@ -341,31 +339,15 @@ class ApService:
             record,
         )
 
-    def _call(
-        self,
-        node: str,
-        script: scripts.Script,
-        keys: list[str],
-        args: Arguments,
-        deadline: float,
-        last: str = "",
-        screen: Callable[[Result], Result] | None = None,
+    def _detour(self, node: str, deadline: float) -> Route:
+        """A route for a session's call to one node. All nodes but the last leave half of the time for further calls."""
+        until = deadline if node == self._order[-1] else (time.monotonic() + deadline) / 2
+        return Route(self._nodes, (), until, self._timeout)
+
+    def _call_for_session(
+        self, node: str, script: scripts.Script, keys: list[str], args: list[Any], deadline: float
     ) -> Result:
-        """Run a script with the cached guard. If the node reports a different usable guard, retry once with that."""
-        result: Result = Failed("not_member", True)
-        for _attempt in range(2):
-            guard: Guard | None = self._nodes.guards.usable(node)
-            if guard is None:
-                return result
-            # Every node but the last gets half of the remaining time, which leaves time to try the next.
-            now = time.monotonic()
-            share = 1.0 if node == (last or self._order[-1]) else 0.5
-            until = now + max(0.0, deadline - now) * share
-            script_args = args(until) if callable(args) else args
-            result = self._nodes.call(node, script, keys, [*guard.expectation(), *script_args], until, screen)
-            if not isinstance(result, Refused) or result.guard == guard:
-                break
-        return result
+        return self._detour(node, deadline).call(node, script, keys, args)
 
     def _no_node_error(self, reasons: list[str]) -> Unavailable | Fenced:
         withheld = self._nodes.guards.withheld() or ("fenced" if self._is_fenced() else None)

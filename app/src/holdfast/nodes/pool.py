@@ -168,9 +168,11 @@ class Nodes:
         args: list[Any],
         deadline: float,
         done: Callable[[Result], None],
-    ) -> None:
+    ) -> Command:
         """Run a script without blocking. ``done`` is called once, immediately if the node's breaker is not closed."""
-        self.submit(node, script_command(script, keys, args, deadline, lambda outcome: done(interpret(outcome))))
+        command = script_command(script, keys, args, deadline, lambda outcome: done(interpret(outcome)))
+        self.submit(node, command)
+        return command
 
     def submit(self, node: str, command: Command) -> None:
         """Like ``send``, but passes on the raw reply."""
