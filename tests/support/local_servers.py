@@ -17,8 +17,10 @@ class Page(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.send_response(200)
         self.send_header("Content-Type", self.server.content_type)
+        body = self.server.body(self.path).encode()
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(self.server.body(self.path).encode())
+        self.wfile.write(body)
 
     def log_message(self, *_: object) -> None:
         pass

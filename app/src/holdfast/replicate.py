@@ -37,7 +37,7 @@ from .settings import AgentSettings, NodeSettings, Settings
 from .telemetry import logs
 from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
-from .telemetry.metrics import CONTENT_TYPE, Metrics
+from .telemetry.metrics import Metrics
 
 #: The pause after catching up, which lets new writes accumulate into one batch.
 POLL_SEC = 0.05
@@ -217,17 +217,18 @@ def handler(metrics: Metrics, settings: NodeSettings) -> type[BaseHTTPRequestHan
 
         def do_GET(self) -> None:
             if self.path == "/metrics":
-                self._answer(200, CONTENT_TYPE, metrics.exposition())
+                self._answer(200, *metrics.response(self.headers.get("Accept-Encoding", "")))
             elif self.path == "/health/live":
-                self._answer(200, "application/json", live)
+                self._answer(200, live, {"Content-Type": "application/json"})
             else:
                 error = {"code": "not_found", "message": "no such path"}
                 body = json.dumps({"status": "FAILURE", "mode": "ap", "error": error}).encode()
-                self._answer(404, "application/json", body)
+                self._answer(404, body, {"Content-Type": "application/json"})
 
-        def _answer(self, status: int, content_type: str, body: bytes) -> None:
+        def _answer(self, status: int, body: bytes, headers: dict[str, str]) -> None:
             self.send_response(status)
-            self.send_header("Content-Type", content_type)
+            for name, value in headers.items():
+                self.send_header(name, value)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)

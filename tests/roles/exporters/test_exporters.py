@@ -1,5 +1,6 @@
 """Access control for a host's metrics: real HAProxy, redis_exporter, node_exporter and Redis, and a fake service."""
 
+import gzip
 import http.client
 import json
 import re
@@ -11,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from local_servers import NEW_CERTIFICATE, certificate, free_port, http_server, listens, openssl, until
+from local_servers import NEW_CERTIFICATE, Page, certificate, free_port, http_server, listens, openssl, until
 from plays import run_play
 from redis_tasks import ROOT, node
 
@@ -161,6 +162,18 @@ def test_a_monitor_can_scrape_the_service_the_edge_and_the_nodes(host):
     status, text = host.scrape("containers", "/db_g1/metrics")
     assert status == 200 and "redis_up 1\n" in text and "redis_memory_used_bytes" in text, text[:500]
     assert 'redis_exporter_last_scrape_error{err=""} 0' in text
+
+
+@pytest.mark.parametrize("container", ["app_cp_1", "edge", "db_g1"])
+def test_metrics_are_compressed_once_for_a_monitor_that_accepts_it(host, container, monkeypatch):
+    monkeypatch.setattr(Page, "protocol_version", "HTTP/1.1")  # HAProxy compresses no HTTP/1.0 response
+    monkeypatch.setattr(host.service, "body", lambda _path: "".join(f"# HELP requests_{n}\nrequests_{n} 0\n" for n in range(2000)))
+    link = http.client.HTTPSConnection("127.0.0.1", host.ports["containers"], context=host.clients[MONITOR], timeout=30)
+    link.request("GET", f"/{container}/metrics", headers={"Accept-Encoding": "gzip"})
+    sent = link.getresponse().read()
+    link.close()
+    text = gzip.decompress(sent)
+    assert text.startswith(b"# HELP") and len(sent) < len(text) / 2
 
 
 def test_a_monitor_can_scrape_the_host(host):

@@ -71,7 +71,7 @@ class Agent:
 
     def _round(self) -> float:
         """Run one iteration and return the seconds until the next."""
-        own = self._own.poll().wait()
+        own = self._own.poll(compact=True).wait()
         voters = lease.voters(own, self._region)
         active = len(voters) == len(own) or any(guard.state == MEMBER for guard in voters)
         if not active:

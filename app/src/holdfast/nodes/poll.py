@@ -1,24 +1,28 @@
 """Polls a region's nodes concurrently under one deadline, and replaces guards for region/serving.py.
 
-Polls use plain commands, because replicas reject scripts that are declared as writing.
+A poll is a few plain commands, which work in any state of a node. Loops use lua/region_poll.lua instead, which returns
+the same in far fewer bytes, and fall back to the commands if a node rejects the script, as it does while loading.
 """
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from ..settings import LEASED, Address, NodeSettings, RedisAccess
 from . import scripts
-from .command import Answer, Failed, Outcome
+from .command import Answer, Done, Failed, Outcome, plain_command, script_command
 from .guard import Guard, counted
-from .links import Links
+from .links import TIMED_OUT, Gathering, Links
 from .status import Status
 
 #: Reasons why a reachable node rejected a guard change. The caller should poll again and retry.
 CHANGED, RESTARTED = "another process changed its guard", "it restarted during the operation"
 LATE = "its observed state is out of date"
 
+#: In the same order as in lua/region_poll.lua.
 _FIELDS = (
     "state",
     "region",
@@ -82,12 +86,12 @@ class RegionNodes:
     def __exit__(self, *_exception: object) -> None:
         self.stop()
 
-    def poll(self, seconds: float = 0, brief: bool = False) -> PendingPoll:
+    def poll(self, seconds: float = 0, brief: bool = False, compact: bool = False) -> PendingPoll:
         """Start polling all nodes without waiting, so that two regions can be polled in parallel.
 
-        ``brief``: read only each node's role, guard and heartbeat.
+        ``brief``: read only each node's role and guard. ``compact``: use the script.
         """
-        return PendingPoll(self._links, seconds or self._timeout, _BRIEF if brief else _FULL)
+        return PendingPoll(self._links, seconds or self._timeout, brief, compact)
 
     def move(
         self,
@@ -162,13 +166,40 @@ def with_current_members(settings: NodeSettings) -> NodeSettings:
 
 
 class PendingPoll:
-    def __init__(self, links: Links, seconds: float, commands: tuple[tuple[Any, ...], ...]) -> None:
-        self._names, self._commands = tuple(links), commands
-        self._pending = links.plain([(name, command) for name in links for command in commands], seconds)
+    def __init__(self, links: Links, seconds: float, brief: bool, compact: bool) -> None:
+        self._links, self._commands = links, _BRIEF if brief else _FULL
+        self._deadline = deadline = time.monotonic() + seconds
+        #: For each node, the callback of each command.
+        self._callbacks: dict[str, list[Done]] = {name: [] for name in links}
+        names = [name for name in links for _ in self._commands]
+        self._pending: Gathering[Outcome] = Gathering(
+            lambda name, done: self._callbacks[name].append(done), names, deadline, TIMED_OUT
+        )
+        keys = [scripts.GUARD] if brief else [scripts.GUARD, scripts.HEARTBEAT]
+        for name, link in links.items():
+            if compact:
+                link.submit(script_command(scripts.REGION_POLL, keys, [], deadline, partial(self._unpack, name)))
+            else:
+                self._send_commands(name)
+
+    def _send_commands(self, name: str) -> None:
+        for command, done in zip(self._commands, self._callbacks[name], strict=True):
+            self._links[name].submit(plain_command(command, self._deadline, done))
+
+    def _unpack(self, name: str, outcome: Outcome) -> None:
+        if isinstance(outcome, Answer):
+            replies = map(Answer, outcome.value)
+            for done in self._callbacks[name]:
+                done(next(replies, _NOT_ASKED))
+        elif outcome.reason in ("connect", "timeout", "reset"):
+            for done in self._callbacks[name]:
+                done(outcome)
+        else:
+            self._send_commands(name)
 
     def wait(self) -> dict[str, Status]:
         replies = iter(self._pending.wait())
-        return {name: _status(*(next(replies) for _ in self._commands)) for name in self._names}
+        return {name: _status(*(next(replies) for _ in self._commands)) for name in self._links}
 
 
 def _guard_args(guard: Guard) -> list[Any]:

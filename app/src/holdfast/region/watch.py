@@ -108,7 +108,7 @@ class PeerWatch:
         return None if beat is None else time.monotonic() - beat[1]
 
     def _poll(self) -> None:
-        self._learn(self._peers.poll(brief=True).wait())
+        self._learn(self._peers.poll(brief=True, compact=True).wait())
 
     def _heartbeat(self) -> None:
         """Read the heartbeat of each node that is a replica. Never blocks."""
@@ -171,7 +171,7 @@ class LeaseWatch(PeerWatch):
         )
 
     def _poll(self) -> None:
-        sent, poll = ticks.boottime(), self._peers.poll(brief=True)
+        sent, poll = ticks.boottime(), self._peers.poll(brief=True, compact=True)
         if not self._standby_grants and self._nodes.guards.served_epoch():
             [named] = self._witness.ask_region().wait()
             if isinstance(named, Answer) and named.value == self._settings.region.encode():
@@ -234,7 +234,7 @@ class RegionWatch(PeerWatch):
         return self._statuses.get(node, Status(False, "not checked yet"))
 
     def _poll(self) -> None:
-        own_poll, peer_poll = self._own.poll(), self._peers.poll(brief=True)
+        own_poll, peer_poll = self._own.poll(compact=True), self._peers.poll(brief=True, compact=True)
         own, peers = own_poll.wait(), peer_poll.wait()
         for node, status in own.items():
             if status.role == "replica" and status.heartbeat_ms is not None:

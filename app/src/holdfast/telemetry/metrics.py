@@ -8,12 +8,14 @@ worker's own view; ``worst_per_node`` shows the largest value of all living work
 
 from __future__ import annotations
 
+import gzip
 import os
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, disable_created_metrics, generate_latest
 from prometheus_client.core import GaugeMetricFamily, Metric
+from prometheus_client.exposition import gzip_accepted
 from prometheus_client.multiprocess import MultiProcessCollector
 
 from ..errors import ALL_ERRORS
@@ -118,6 +120,12 @@ class Metrics:
             else self._render_all_workers(Path(self._directory))
         )
         return own + self._render(self._computed.collect())
+
+    def response(self, accept_encoding: str) -> tuple[bytes, dict[str, str]]:
+        """The body and headers for GET /metrics."""
+        if gzip_accepted(accept_encoding):
+            return gzip.compress(self.exposition(), 6), {"Content-Type": CONTENT_TYPE, "Content-Encoding": "gzip"}
+        return self.exposition(), {"Content-Type": CONTENT_TYPE}
 
     def _render_all_workers(self, directory: Path) -> bytes:
         """Render the merged series of all workers."""
