@@ -45,7 +45,7 @@ def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(reg
     assert peer_bytes / seconds < 1200
 
 
-@pytest.mark.parametrize("command", ["replicate"])
+@pytest.mark.parametrize("command", ["serve", "replicate"])
 def test_metrics_are_compressed_on_request(shared: Cluster, command: str) -> None:
     app = shared.run(command, "ap")
     reply = app.request("GET", "/metrics", headers={"Accept-Encoding": "gzip"})

@@ -16,7 +16,6 @@ from werkzeug.middleware.proxy_fix import ProxyFix
 from ..errors import BadRequest, Internal, MethodNotAllowed, NotFound, ServiceError, TooLarge
 from ..keys import raw_segments
 from ..telemetry.logs import LOG
-from ..telemetry.metrics import CONTENT_TYPE
 from . import auth, breakers, readiness, routes
 from .openapi import document
 from .operations import Operations
@@ -97,7 +96,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
     @serves(routes.METRICS)
     def metrics() -> ResponseReturnValue:
-        return FlaskResponse(runtime.metrics.exposition(), content_type=CONTENT_TYPE)
+        return runtime.metrics.response(request.headers.get("Accept-Encoding", ""))
 
     @serves(routes.BREAKERS)
     def circuit_breaker() -> ResponseReturnValue:

@@ -1,0 +1,55 @@
+"""Edges check each other over TLS 1.2, but forward over TLS 1.3: a real HAProxy, and a fake edge of another zone."""
+
+import http.client
+import ssl
+import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import jinja2
+from edge_config import on_loopback
+from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
+from redis_tasks import ROOT
+from test_edge import HAPROXY, VARIABLES
+
+
+class Peer(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.server.seen.add((self.path, self.connection.version()))
+        self.send_response(self.server.health if self.path == "/health" else 200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+
+def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None:
+    openssl(tmp_path, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+    client = certificate(tmp_path, "edge.b1")
+    files = (tmp_path / "edge.b1").rename(tmp_path / "tls")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(files / "tls.crt", files / "tls.key")
+    peer = ThreadingHTTPServer(("127.0.0.1", 0), Peer)
+    peer.socket, peer.seen, peer.health = tls.wrap_socket(peer.socket, server_side=True), set(), 200
+    threading.Thread(target=peer.serve_forever, daemon=True).start()
+
+    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
+    peers = [{"zone": "b", "host": "b1", "address": "127.0.0.1"}]
+    rendered = template.render(VARIABLES, edge_peers=peers, edge_cp_port=peer.server_port, edge_ap_port=peer.server_port)
+    down = dict.fromkeys(("127.0.0.11:53", "app_cp_1:8000", "app_ap_1:8000"), f"127.0.0.1:{free_port()}")
+    config, ports = on_loopback(rendered, tmp_path, down, free_port)
+    (tmp_path / "haproxy.cfg").write_text(config)
+
+    def read() -> int:
+        connection = http.client.HTTPSConnection("127.0.0.1", ports[5001], context=client, timeout=15)
+        connection.request("GET", "/read/k", headers={"Connection": "close"})
+        return connection.getresponse().status
+
+    with peer, subprocess.Popen([HAPROXY, "-db", "-f", tmp_path / "haproxy.cfg"]) as edge:
+        try:
+            until(lambda: listens(ports[5001]))
+            for peer.health in (200, 503, 200):
+                until(lambda: read() == peer.health)
+        finally:
+            edge.kill()
+            peer.shutdown()
+    assert peer.seen == {("/health", "TLSv1.2"), ("/read/k", "TLSv1.3")}
