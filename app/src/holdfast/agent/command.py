@@ -107,7 +107,7 @@ class Agent:
     def _fence_old_region(self, epoch: int) -> None:
         """Fence the old region, as its own replicators would if they could connect to this region.
 
-        The old region has no lease, so it cannot serve. But while its nodes vote, they look like a split brain, and
+        The old region has no lease, so it cannot serve. But unfenced, its nodes look like a split brain, which makes
         restarted nodes in this region wait for an operator's confirmation.
         """
         peers, reason = self._peers.poll().wait(), f"{self._region} took over at region epoch {epoch}"

@@ -242,7 +242,7 @@ class ApService:
             reasons.append(f"{node}: {_failure_reason(result)}")
             full = full or result == FULL
             if isinstance(result, Failed) and not result.certain:
-                # A retry may write the value twice, with two versions. The abandoned one must not beat later writes.
+                # This node may have stored the write. Before retrying, ensure that its copy cannot beat later writes.
                 maybe_stored = True
                 until, latest = deadlines[node]
                 if latest is None or not route.untried:
@@ -299,7 +299,7 @@ class ApService:
             reply = retry
         for origin in sorted(missing & set(self._nodes.names) - {reply.node}):
             remote = self._read_at(origin, key, self._detour(origin, deadline), admit) if origin in missing else None
-            # Require a strict subset: an origin that merely misses fewer writes may lack some that this node has.
+            # Use the origin's reply only if it covers every session write that the current reply covers, and more.
             if isinstance(remote, _ReadReply) and (lacks := _missing(live, remote)) < missing:
                 reply, missing = remote, lacks
                 if not missing:
@@ -362,7 +362,7 @@ class ApService:
         ]
 
     def _remember(self, version: str) -> None:
-        """Track the highest HLC that this instance has seen, which is the floor for its next write."""
+        """Track the highest hybrid logical clock (HLC) value seen, so that this instance's next write is above it."""
         if version:
             hlc = hlc_of(version)
             with self._lock:

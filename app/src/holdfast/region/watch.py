@@ -143,8 +143,7 @@ class PeerWatch:
 class LeaseWatch(PeerWatch):
     """The PeerWatch that `serve` uses if there is a witness. It also renews the worker's lease (region/lease.py).
 
-    Polling the nodes of both regions normally renews the lease, so the witness is read only while the standby grants
-    none.
+    Polling the nodes normally renews the lease. The witness is read only while the standby's nodes grant no lease.
     """
 
     def __init__(self, settings: Settings, nodes: Nodes, lease: Lease) -> None:
@@ -183,7 +182,7 @@ class LeaseWatch(PeerWatch):
         self._learn(peers)
 
     def _report_lease(self) -> None:
-        """Extend the nodes' no-lease report if this worker has no lease, or else delete it (region/detection.py).
+        """Update the nodes' no-lease report (region/detection.py): delete it if we hold a lease, else extend it.
 
         Never blocks, and sends nothing while every worker has a lease.
         """
