@@ -2,8 +2,8 @@
 
 ``ap_world`` sends each write once, to one node, so it cannot model abandoned requests. Here the real ApService and
 ClockWatch run in simulated time, and every minted version is recorded, even if its reply is lost. Writes are sequential
-and go to one key. Invariant: no acknowledged write has a version above a later write's. It must hold within a session,
-and across clients if the nodes' clocks agree.
+and go to one key. Invariant: an acknowledged write never has a higher version than a later write. This must hold within
+a session, and also across clients if the nodes' clocks agree.
 """
 
 from __future__ import annotations
@@ -93,7 +93,7 @@ class Instance:
     def __init__(self, world: ApFallbackWorld, local: str) -> None:
         self.world, self.events, self.names = world, world.events, tuple(world.nodes)
         self.local = local
-        #: Extra delay by (node, direction).
+        #: The extra network delay for each (node, direction).
         self.delays = {(node, direction): 0.0 for node in self.names for direction in ("requests", "replies")}
         self.guards = SimpleNamespace(usable=lambda n: Guard(MEMBER, "r", n, 1, 1, "life"), withheld=lambda: None)
         self.watch = ClockWatch(self, TIMEOUT_SEC, DRIFT_MS, print)

@@ -79,7 +79,7 @@ def test_an_unsent_write_is_always_retried_on_another_node() -> None:
     assert nodes.asked == ["a", "b"]
     nodes = Nodes(a=LOST, b=NOT_SENT)
     write(nodes, "a")
-    assert nodes.asked == ["a", "b", "c"], "what was lost is taken by nobody late"
+    assert nodes.asked == ["a", "b", "c"], "the write never reached b, so it must be retried on c"
 
 
 def read_reply(node: str, own: int, **others: int) -> Answer:
@@ -96,7 +96,7 @@ def read(session: Session, **results: Result) -> tuple[str | None, bool | None]:
 def test_a_session_read_never_switches_to_a_node_that_lacks_locally_visible_writes() -> None:
     written = Session({n: (f"inc-{n}", 1) for n in NAMES})
     behind = {"a": read_reply("a", 1), "b": read_reply("b", 1, c=1), "c": read_reply("c", 1)}
-    assert read(written, **behind) == ("a", False), "b lacks fewer, but not what a has"
+    assert read(written, **behind) == ("a", False), "b has more of the session's writes, but lacks a's"
     assert read(written, **(behind | {"c": read_reply("c", 1, a=1)})) == ("c", False)
     assert read(written, **(behind | {"c": read_reply("c", 1, a=1, b=1)})) == ("c", True)
 
