@@ -11,9 +11,6 @@ options:
   deployed: {description: The hosts' records. The newest counts., type: list, elements: dict}
 author: Holdfast
 """
-EXAMPLES = """
-description: "{{ lookup('checkout', inventory_dir) }}"
-"""
 
 import runpy
 from pathlib import Path

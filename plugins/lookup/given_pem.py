@@ -31,9 +31,6 @@ options:
     default: ""
 author: Holdfast
 """
-EXAMPLES = """
-certificate: "{{ lookup('given_pem', edge_certificate_file, want='chain', beside=edge_key_file) }}"
-"""
 RETURN = """
 _raw:
   description: PEM text with Unix line endings, or the error message.

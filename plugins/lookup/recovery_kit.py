@@ -10,9 +10,6 @@ description:
   - Uses the variables of the first operations host, whose credentials can read every host's repository.
 author: Holdfast
 """
-EXAMPLES = """
-backup_risk: "{{ lookup('recovery_kit', 'site').risk }}"
-"""
 
 import runpy
 from pathlib import Path

@@ -13,9 +13,6 @@ options:
   secret: {description: The file's content., type: str, required: true}
 author: Holdfast
 """
-EXAMPLES = """
-drill_authorization_file: "{{ lookup('secret_file', kept_directory ~ '/runbooks.token', secret=vault_drill_token) }}"
-"""
 
 import tempfile
 from pathlib import Path

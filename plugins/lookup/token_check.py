@@ -13,9 +13,6 @@ options:
   reinstated: {description: Revoked tokens that may be deployed., type: list, elements: str}
 author: Holdfast
 """
-EXAMPLES = """
-problem: "{{ lookup('token_check', inventory_dir, tokens=app_api_tokens, deployed=records, reinstated=[]) }}"
-"""
 
 import runpy
 from pathlib import Path

@@ -25,9 +25,6 @@ options:
     choices: [text, faults]
 author: Holdfast
 """
-EXAMPLES = """
-held: "{{ lookup('vault_text', vault_file, secrets=names) | from_yaml or {} }}"
-"""
 RETURN = """
 _raw:
   description: YAML text, or the error message.

@@ -18,9 +18,6 @@ options:
   services: {type: list, elements: str, required: true, description: The services to check.}
 author: Holdfast
 """
-EXAMPLES = """
-- compose_status: {project_src: /opt/holdfast, services: [edge]}
-"""
 RETURN = """
 current: {type: bool, returned: success, description: Whether every service runs as its Compose file describes it and is healthy.}
 """

@@ -26,9 +26,6 @@ options:
   survey: {type: bool, default: false, description: Also inspect the containers, ACLs and edge.}
 author: Holdfast
 """
-EXAMPLES = """
-- data_format_host: {image: "{{ app_image }}"}
-"""
 RETURN = """
 format: {type: int, returned: success, description: The format that the host's app instances are given.}
 stored: {type: int, returned: success, description: The same, or higher if a node has data of a higher format.}

@@ -23,7 +23,6 @@ options:
   timeout_seconds: {type: float, default: 0, description: How long to wait for each attempt; 0 for no limit.}
 author: Holdfast
 """
-EXAMPLES = "- holdfast_command: {argv: [region, status]}"
 RETURN = """
 rc: {type: int, returned: always, description: "The exit code; 124 after a timeout, 125 if no container could run the command."}
 stdout: {type: str, returned: always, description: Its output.}

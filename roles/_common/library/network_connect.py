@@ -23,7 +23,6 @@ options:
   first: {type: bool, default: false, description: Return as soon as one target has answered.}
 author: Holdfast
 """
-EXAMPLES = "- network_connect: {targets: [[192.0.2.11, 6379]]}"
 RETURN = """
 answers: {type: dict, returned: always, description: "By address:port, refused, open, or the host key. Silent targets are left out."}
 """

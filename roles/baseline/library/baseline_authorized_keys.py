@@ -28,7 +28,6 @@ options:
   operators: {type: dict, required: true, description: Each operator's name by public key (type and base64 text).}
 author: Holdfast
 """
-EXAMPLES = "- baseline_authorized_keys: {user: admin, operators: {ssh-ed25519 AAAAC3Nz...: anna}}"
 RETURN = "removed: {type: dict, returned: success, description: The operator's name by fingerprint for each key that is removed.}"
 
 MARK = "holdfast:"

@@ -17,7 +17,6 @@ options:
   user: {type: str, required: true, description: The user that Ansible connects as.}
 author: Holdfast
 """
-EXAMPLES = "- baseline_sshd: {user: admin}"
 RETURN = """
 config: {type: str, returned: success, description: "Holdfast's drop-in; empty if it is missing or has the wrong owner or mode."}
 pending: {type: bool, returned: success, description: Whether an interrupted run left a change unconfirmed.}

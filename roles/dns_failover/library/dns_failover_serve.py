@@ -38,15 +38,6 @@ options:
   known_epoch: {type: int, default: -1, description: "Its epoch."}
 author: Holdfast
 """
-EXAMPLES = """
-- dns_failover_serve:
-    domain: kv.example.net
-    config: "{{ lookup('ansible.builtin.template', 'config.j2') }}"
-    zone: "{{ lookup('ansible.builtin.template', 'zone.j2') }}"
-    region: west
-    epoch: 4
-    moves: true
-"""
 RETURN = """
 region: {type: str, returned: success, description: The region that is held now.}
 epoch: {type: int, returned: success, description: Its epoch.}

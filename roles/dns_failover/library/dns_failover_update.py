@@ -52,19 +52,6 @@ options:
   wait_seconds: {type: float, default: 10, description: How long to poll them. A late server causes only a warning.}
 author: Holdfast
 """
-EXAMPLES = """
-- dns_failover_update:
-    server: 192.0.2.53
-    zone: example.net
-    domain: kv.example.net
-    key_name: holdfast
-    key_secret: "{{ vault_dns_failover_update_key_secret }}"
-    ttl_seconds: 3
-    addresses: {east: [192.0.2.11], west: [198.51.100.11]}
-    region: west
-    epoch: 4
-    moves: true
-"""
 RETURN = """
 region: {type: str, returned: success, description: The region that is held now.}
 epoch: {type: int, returned: success, description: Its epoch.}

@@ -34,7 +34,6 @@ options:
     description: "Addresses, networks or names (networks), their origin (name), and whether Holdfast depends on them (needed)."
 author: Holdfast
 """
-EXAMPLES = "- docker_engine_networks: {settings: {}, networks: 1, reached: [{name: regions, networks: [192.0.2.11]}]}"
 RETURN = """
 refused:
   type: list

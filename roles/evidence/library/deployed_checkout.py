@@ -20,7 +20,6 @@ options:
   tokens: {type: list, elements: str, description: The deployed tokens' hashes. Earlier ones that it lacks are recorded as revoked.}
 author: Holdfast
 """
-EXAMPLES = "- deployed_checkout: {path: /etc/holdfast/deployed.json}"
 RETURN = "record: {type: dict, returned: success, description: The previous description with its time; empty if there is none.}"
 
 

@@ -24,7 +24,6 @@ options:
   text: {type: str, required: true, description: What `holdfast evidence metrics` printed.}
 author: Holdfast
 """
-EXAMPLES = "- drill_metrics: {directory: /var/lib/prometheus/node-exporter, text: '{{ printed }}'}"
 RETURN = "path: {type: str, returned: success, description: The file.}"
 
 FILE = "holdfast_drills.prom"

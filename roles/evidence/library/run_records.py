@@ -20,7 +20,6 @@ options:
   files: {type: dict, default: {}, description: Text to store by relative path.}
 author: Holdfast
 """
-EXAMPLES = "- run_records: {directory: /var/lib/holdfast-records, known: []}"
 RETURN = """
 missing: {type: list, returned: success, description: The known paths that the monitor lacks; also index.html if it has none.}
 lost: {type: list, returned: success, description: The path of record.json for each run directory that has none.}

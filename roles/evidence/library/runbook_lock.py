@@ -34,7 +34,6 @@ options:
   allows_failover: {type: bool, default: false, description: Whether automatic failover stays active meanwhile.}
 author: Holdfast
 """
-EXAMPLES = "- runbook_lock: {path: /etc/holdfast/runbook.lock, state: free, run: 20261128T120000Z-dr_failover}"
 RETURN = """
 lock: {type: dict, returned: always, description: "The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds."}
 taken: {type: bool, returned: always, description: Whether it is this run's.}

@@ -23,7 +23,6 @@ options:
   ca_file: {type: path, description: The registry's CA.}
 author: Holdfast
 """
-EXAMPLES = "- images_prune: {registry: '192.0.2.15:5000', keep: ['192.0.2.15:5000/holdfast/app@sha256:3f2a']}"
 RETURN = "removed: {type: list, returned: success, description: The names of the removed images.}"
 
 #: Names the current restore drill image, which role backup builds on the host.

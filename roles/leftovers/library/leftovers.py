@@ -28,7 +28,6 @@ options:
   remove: {type: list, elements: str, default: [], description: "What to remove, each as listed."}
 author: Holdfast
 """
-EXAMPLES = "- leftovers: {nodes: [db_g1], data: /srv/holdfast/redis, store: /srv/holdfast/backup, images: []}"
 RETURN = """
 leftovers: {type: list, elements: dict, returned: success, description: "What is there: name, what, bytes, days."}
 removed: {type: list, elements: str, returned: success, description: What was removed.}

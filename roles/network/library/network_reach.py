@@ -26,7 +26,6 @@ options:
   seconds_through_others: {type: float, default: 8, description: The same for hosts that are reached through another one.}
 author: Holdfast
 """
-EXAMPLES = "- network_reach: {hosts: {a1: [192.0.2.11, 22], b1: [192.0.2.12, 0, -J jump.example.net]}}"
 RETURN = """
 answering: {type: list, returned: always, description: Names of those that answer.}
 """

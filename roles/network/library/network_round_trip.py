@@ -17,7 +17,6 @@ options:
   targets: {type: dict, required: true, description: "Name -> [address, port]."}
 author: Holdfast
 """
-EXAMPLES = "- network_round_trip: {targets: {b1: [192.0.2.12, 5001]}}"
 RETURN = "milliseconds: {type: dict, returned: always, description: By name. Silent targets are left out.}"
 
 SAMPLES, TIMEOUT_SECONDS = 5, 2

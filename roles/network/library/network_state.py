@@ -12,7 +12,6 @@ short_description: Read a host's addresses and deployment state
 description: Read-only.
 author: Holdfast
 """
-EXAMPLES = "- network_state:"
 RETURN = """
 state:
   type: dict

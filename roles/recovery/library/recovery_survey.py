@@ -29,7 +29,6 @@ options:
   earlier: {type: list, elements: dict, default: [], description: "An earlier result, which is reused where the snapshots are the same."}
 author: Holdfast
 """
-EXAMPLES = "- recovery_survey: {access: {repository: /srv/holdfast/restic, repository_password: x}, nodes: [{name: db_g1, host: a1}]}"
 RETURN = """
 backups:
   type: list

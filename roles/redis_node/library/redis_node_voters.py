@@ -29,12 +29,6 @@ options:
   majority: {type: int, description: Set by the action plugin.}
 author: Holdfast
 """
-EXAMPLES = """
-- redis_node_voters:
-    node: db_g1
-    others: [{name: db_g2, address: 192.0.2.12, port: 6379}, {name: db_g3, address: 192.0.2.13, port: 6379}]
-    confirmed: true
-"""
 RETURN = """
 voting: {type: list, returned: success, description: The other nodes that vote; empty if there is no quorum anyway.}
 """

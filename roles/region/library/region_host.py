@@ -18,7 +18,6 @@ options:
   timeout_seconds: {type: float, required: true, description: How long Docker may take.}
 author: Holdfast
 """
-EXAMPLES = "- region_host: {directory: /etc/holdfast, timeout_seconds: 5}"
 RETURN = """
 problem: {type: str, returned: always, description: The cause and the fix; empty if there is none.}
 running: {type: list, returned: always, description: The names of the running containers.}

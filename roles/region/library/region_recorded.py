@@ -21,9 +21,6 @@ options:
   compose_file: {type: path, default: /opt/holdfast/app.yaml, description: The service's Compose file; asked where its container is gone.}
 author: Holdfast
 """
-EXAMPLES = """
-- region_recorded:
-"""
 RETURN = """
 region: {type: str, returned: success, description: "The region that the service was started for; empty where there is none."}
 nodes: {type: list, returned: success, description: The region's nodes that it was started with.}

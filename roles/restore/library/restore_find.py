@@ -39,7 +39,6 @@ options:
   restic: {type: list, elements: str, required: true, description: How restic is called.}
 author: Holdfast
 """
-EXAMPLES = "- restore_find: {nodes: [db_g1], to: newest, source: host, data: /srv/holdfast/redis, ...}"
 RETURN = """
 found:
   type: list

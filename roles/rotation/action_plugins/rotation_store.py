@@ -38,7 +38,6 @@ options:
   password_file: {type: path, default: "", description: A password file to try in addition to the passwords of the run.}
 author: Holdfast
 """
-EXAMPLES = "- rotation_store: {path: vault.yml, state: read, names: {registry_password: vault_registry_password}, tokens_directory: tokens}"
 RETURN = """
 stage: {type: str, returned: always, description: "accept, use or drop; empty when no rotation is under way."}
 reached: {type: bool, returned: always, description: Whether all hosts have reached it.}

@@ -21,7 +21,6 @@ options:
   top: {type: path, default: /, description: Root of the host's file system.}
 author: Holdfast
 """
-EXAMPLES = "- upkeep_look: {mark: /etc/holdfast/upkeep}"
 RETURN = """
 deployed: {type: bool, returned: success, description: Whether anything of Holdfast was installed.}
 work: {type: str, returned: success, description: "What the mark says; empty without one."}

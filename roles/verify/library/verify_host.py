@@ -26,7 +26,6 @@ options:
   owns_kernel: {type: bool, required: true, description: Whether the host has a kernel of its own.}
 author: Holdfast
 """
-EXAMPLES = "- verify_host: {keeps_time: true, owns_kernel: true}"
 RETURN = """
 items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
 """

@@ -35,17 +35,6 @@ options:
   ca_file: {type: str, required: true, description: Path of the CA certificate on the scanning host.}
 author: Holdfast
 """
-EXAMPLES = """
-- verify_network:
-    address: 192.0.2.1
-    openings: []
-    admin_networks: [192.0.2.0/24]
-    ssh_port: 22
-    edge_ports: []
-    registry_port: 0
-    server_name: a1.example.net
-    ca_file: /etc/ssl/ca.pem
-"""
 RETURN = """
 items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
 """
