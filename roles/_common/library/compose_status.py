@@ -1,5 +1,12 @@
 #!/usr/bin/python
-"""An Ansible module that tells whether `docker compose up --wait` has anything to do."""
+"""An Ansible module that tells whether `docker compose up --wait` has anything to do.
+
+Lets a role skip community.docker.docker_compose_v2, which runs Compose four times even if nothing changes.
+Changes nothing and never fails. An error or unexpected output means not current, so that the full module runs and reports it.
+
+Returns:
+    current (bool): Whether every service runs as its Compose file describes it and is healthy.
+"""
 
 from __future__ import annotations
 
@@ -7,20 +14,10 @@ import re
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: compose_status
-short_description: Checks whether Compose services are running, healthy and up to date
-description:
-  - Lets a role skip community.docker.docker_compose_v2, which runs Compose four times even if nothing changes.
-  - Changes nothing and never fails. An error or unexpected output means not current, so that the full module runs and reports it.
-options:
-  project_src: {type: path, required: true, description: The project's directory.}
-  services: {type: list, elements: str, required: true, description: The services to check.}
-author: Holdfast
-"""
-RETURN = """
-current: {type: bool, returned: success, description: Whether every service runs as its Compose file describes it and is healthy.}
-"""
+ARGUMENT_SPEC = {
+    "project_src": {"type": "path", "required": True},  # the project's directory
+    "services": {"type": "list", "elements": "str", "required": True},  # the services to check
+}
 
 RUNNING = re.compile(r"\s*(DRY-RUN MODE -)?\s*Container \S+\s+Running\s*")
 NOT_HEALTHY = ["ps", "--filter=health=starting", "--filter=health=unhealthy", '--format={{.Label "com.docker.compose.service"}}']
@@ -38,8 +35,7 @@ def is_current(module: AnsibleModule, docker: str) -> bool:
 
 
 def main() -> None:
-    arguments = {"project_src": {"type": "path", "required": True}, "services": {"type": "list", "elements": "str", "required": True}}
-    module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     docker = module.get_bin_path("docker")
     module.exit_json(changed=False, current=bool(docker) and is_current(module, docker))
 

@@ -1,5 +1,17 @@
 #!/usr/bin/python
-"""A host's data format: read it, raise it, and refuse an image that is too old for it."""
+"""A host's data format: read it, raise it, and refuse an image that is too old for it.
+
+The format is in /etc/holdfast/data_format. Without that file it is 1. It is never lowered.
+An image declares the highest format that it supports in the label io.holdfast.data-format. Without the label it supports 1.
+
+Returns:
+    format (int): The format that the host's app instances are given.
+    stored (int): The same, or higher if a node has data of a higher format.
+    deployed (bool): Whether the service was ever configured here.
+    recovering (bool): Whether runbooks/recover.yml is rebuilding the host.
+    obstacles (list, with survey): Why the host cannot switch to format 2.
+    pending (list, with survey): What has not finished switching.
+"""
 
 from __future__ import annotations
 
@@ -7,33 +19,17 @@ import os
 import re
 import subprocess
 from pathlib import Path
-from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: data_format_host
-short_description: Reads or raises the data format of a zone's host
-description:
-  - The format is in /etc/holdfast/data_format. Without that file it is 1. It is never lowered.
-  - An image declares the highest format that it supports in the label io.holdfast.data-format. Without the label it supports 1.
-options:
-  at_least: {type: int, default: 1, description: Raise the host's format to this.}
-  image: {type: str, default: "", description: Fail if the host has this service image and it is too old.}
-  limited_clients: {type: list, elements: str, default: [], description: Names of tokens with prefixes, which older images cannot load.}
-  tfstate: {type: bool, default: false, description: The state backend is on, so the image needs the label io.holdfast.tfstate.}
-  nodes: {type: list, elements: str, default: [], description: The host's Redis nodes.}
-  survey: {type: bool, default: false, description: Also inspect the containers, ACLs and edge.}
-author: Holdfast
-"""
-RETURN = """
-format: {type: int, returned: success, description: The format that the host's app instances are given.}
-stored: {type: int, returned: success, description: The same, or higher if a node has data of a higher format.}
-deployed: {type: bool, returned: success, description: Whether the service was ever configured here.}
-recovering: {type: bool, returned: success, description: Whether runbooks/recover.yml is rebuilding the host.}
-obstacles: {type: list, returned: survey, description: Why the host cannot switch to format 2.}
-pending: {type: list, returned: survey, description: What has not finished switching.}
-"""
+ARGUMENT_SPEC = {
+    "at_least": {"type": "int", "default": 1},  # raise the host's format to this
+    "image": {"default": ""},  # fail if the host has this service image and it is too old
+    "limited_clients": {"type": "list", "elements": "str", "default": []},  # names of tokens with prefixes, which older images cannot load
+    "tfstate": {"type": "bool", "default": False},  # the state backend is on, so the image needs the label io.holdfast.tfstate
+    "nodes": {"type": "list", "elements": "str", "default": []},  # the host's Redis nodes
+    "survey": {"type": "bool", "default": False},  # also inspect the containers, ACLs and edge
+}
 
 FORMAT_FILE = Path("/etc/holdfast/data_format")
 COMPOSE_FILE = Path("/opt/holdfast/app.yaml")
@@ -124,10 +120,7 @@ def write(number: int) -> None:
 
 
 def main() -> None:
-    names: dict[str, Any] = {"type": "list", "elements": "str", "default": []}
-    flag = {"type": "bool", "default": False}
-    arguments = {"at_least": {"type": "int", "default": 1}, "image": {"default": ""}, "survey": flag, "tfstate": flag}
-    module = AnsibleModule(argument_spec=arguments | {"limited_clients": names, "nodes": names}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given = module.params
     text = FORMAT_FILE.read_text(errors="replace").strip() if FORMAT_FILE.exists() else "1"
     if not re.fullmatch("[1-9]", text):

@@ -1,5 +1,16 @@
 #!/usr/bin/python
-"""Runs `holdfast` on a host, in whichever container can do it."""
+"""Runs `holdfast` on a host, in whichever container can do it.
+
+Tries each running app instance, then a temporary container. Needs nothing but Docker, so it works with every release's images.
+The command is repeated if its container dies, so it must be idempotent.
+Like the module `command`, it fails on a non-zero exit code and is skipped in check mode.
+
+Returns:
+    rc (int): The exit code; 124 after a timeout, 125 if no container could run the command.
+    stdout (str): Its output.
+    stderr (str): Its errors, or Docker's.
+    program (list, when it ran): The command line up to the arguments.
+"""
 
 from __future__ import annotations
 
@@ -10,25 +21,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: holdfast_command
-short_description: Runs holdfast in a working container
-description:
-  - Tries each running app instance, then a temporary container. Needs nothing but Docker, so it works with every release's images.
-  - The command is repeated if its container dies, so it must be idempotent.
-  - Like the module C(command), it fails on a non-zero exit code and is skipped in check mode.
-options:
-  argv: {type: list, elements: str, required: true, description: The arguments of holdfast.}
-  service: {type: str, default: "", description: A Compose service to use instead of the app instances.}
-  timeout_seconds: {type: float, default: 0, description: How long to wait for each attempt; 0 for no limit.}
-author: Holdfast
-"""
-RETURN = """
-rc: {type: int, returned: always, description: "The exit code; 124 after a timeout, 125 if no container could run the command."}
-stdout: {type: str, returned: always, description: Its output.}
-stderr: {type: str, returned: always, description: "Its errors, or Docker's."}
-program: {type: list, returned: when it ran, description: The command line up to the arguments.}
-"""
+ARGUMENT_SPEC = {
+    "argv": {"type": "list", "elements": "str", "required": True},  # the arguments of holdfast
+    "service": {"type": "str", "default": ""},  # a Compose service to use instead of the app instances
+    "timeout_seconds": {"type": "float", "default": 0},  # how long to wait for each attempt; 0 for no limit
+}
 
 TIMED_OUT, NO_CONTAINER = 124, 125
 #: Docker's exit codes for a process that it could not start, or that was killed with its container.
@@ -71,12 +68,7 @@ def holdfast(argv: list[str], service: str = "", timeout_seconds: float = 0) -> 
 
 
 def main() -> None:
-    options = {
-        "argv": {"type": "list", "elements": "str", "required": True},
-        "service": {"type": "str", "default": ""},
-        "timeout_seconds": {"type": "float", "default": 0},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     if module.check_mode:
         module.exit_json(skipped=True, rc=0, stdout="", stderr="")
     result = holdfast(**module.params)

@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""Opens TCP connections in parallel, to tell reachable ports from filtered ones."""
+"""Opens TCP connections in parallel, to tell reachable ports from filtered ones.
+
+Read-only. A refused connection is an answer, because it proves the route.
+
+Returns:
+    answers (dict): By address:port, refused, open, or the host key. Silent targets are left out.
+"""
 
 import queue
 import socket
@@ -9,23 +15,12 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: network_connect
-short_description: Test which TCP ports can be reached
-description: Read-only. A refused connection is an answer, because it proves the route.
-options:
-  targets:
-    type: list
-    elements: list
-    required: true
-    description: "Each is [address, port], or [address, port, 'ssh'] to also read the SSH server's Ed25519 host key."
-  seconds: {type: int, default: 3, description: How long to wait for a connection.}
-  first: {type: bool, default: false, description: Return as soon as one target has answered.}
-author: Holdfast
-"""
-RETURN = """
-answers: {type: dict, returned: always, description: "By address:port, refused, open, or the host key. Silent targets are left out."}
-"""
+ARGUMENT_SPEC = {
+    # Each is [address, port], or [address, port, 'ssh'] to also read the SSH server's Ed25519 host key.
+    "targets": {"type": "list", "elements": "list", "required": True},
+    "seconds": {"type": "int", "default": 3},  # how long to wait for a connection
+    "first": {"type": "bool", "default": False},  # return as soon as one target has answered
+}
 
 KEY_SECONDS = 10
 
@@ -67,12 +62,7 @@ def connect_all(targets: list[list[Any]], seconds: int, first: bool) -> dict[str
 
 
 def main() -> None:
-    options = {
-        "targets": {"type": "list", "elements": "list", "required": True},
-        "seconds": {"type": "int", "default": 3},
-        "first": {"type": "bool", "default": False},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.exit_json(changed=False, answers=connect_all(**module.params))
 
 

@@ -1,5 +1,22 @@
 #!/usr/bin/python
-"""Reads the state of a host's Redis nodes. The decisions that follow from it are in holdfast_ops.redis_nodes."""
+"""Reads the state of a host's Redis nodes. The decisions that follow from it are in holdfast_ops.redis_nodes.
+
+Read-only. Also works before Docker is installed. A node that hangs fails the task, because it may still be serving.
+
+Returns:
+    nodes (list): One entry per name, in the same order. A value that could not be read is null.
+        name (str): The node.
+        running (bool): Whether Redis replied, even with an error such as LOADING or NOAUTH.
+        role (str): The live replication role: primary or replica.
+        recorded_role (str): The role for the next start. Null if the node has never run on this host.
+        primary (str): A replica's primary, as ADDRESS:PORT.
+        state (str): The guard's state. Empty if the node has no guard.
+        region (str): The guard's region.
+        region_epoch (int): The guard's region epoch.
+        maxmemory (int): In bytes.
+        used_memory (int): In bytes.
+        error (str): Why the guard could not be read. Empty otherwise.
+"""
 
 from __future__ import annotations
 
@@ -10,34 +27,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: redis_node_facts
-short_description: Read the replication role, guard and memory of the host's Redis nodes
-description: Read-only. Also works before Docker is installed. A node that hangs fails the task, because it may still be serving.
-options:
-  names: {type: list, elements: str, required: true, description: The nodes.}
-  require_running: {type: bool, default: false, description: Fail if a node is stopped or missing.}
-  directory: {type: path, default: /etc/holdfast/redis, description: The parent of the nodes' configuration directories.}
-author: Holdfast
-"""
-RETURN = """
-nodes:
-  type: list
-  returned: success
-  description: One entry per name, in the same order. A value that could not be read is null.
-  contains:
-    name: {type: str, description: The node.}
-    running: {type: bool, description: "Whether Redis replied, even with an error such as LOADING or NOAUTH."}
-    role: {type: str, description: "The live replication role: primary or replica."}
-    recorded_role: {type: str, description: The role for the next start. Null if the node has never run on this host.}
-    primary: {type: str, description: "A replica's primary, as ADDRESS:PORT."}
-    state: {type: str, description: The guard's state. Empty if the node has no guard.}
-    region: {type: str, description: The guard's region.}
-    region_epoch: {type: int, description: The guard's region epoch.}
-    maxmemory: {type: int, description: In bytes.}
-    used_memory: {type: int, description: In bytes.}
-    error: {type: str, description: Why the guard could not be read. Empty otherwise.}
-"""
+ARGUMENT_SPEC = {
+    "names": {"type": "list", "elements": "str", "required": True},  # the nodes
+    "require_running": {"type": "bool", "default": False},  # fail if a node is stopped or missing
+    "directory": {"type": "path", "default": "/etc/holdfast/redis"},  # the parent of the nodes' configuration directories
+}
 TIMEOUT_SECONDS = 60
 
 
@@ -80,14 +74,7 @@ def node_facts(name: str, directory: str) -> dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "names": {"type": "list", "elements": "str", "required": True},
-            "require_running": {"type": "bool", "default": False},
-            "directory": {"type": "path", "default": "/etc/holdfast/redis"},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     try:
         with ThreadPoolExecutor() as pool:
             nodes = list(pool.map(lambda name: node_facts(name, module.params["directory"]), module.params["names"]))

@@ -1,5 +1,14 @@
 #!/usr/bin/python
-"""Keeps the operators' keys in a user's authorized_keys file, and leaves all other keys alone."""
+"""Keeps the operators' keys in a user's authorized_keys file, and leaves all other keys alone.
+
+A managed key has the comment `holdfast:NAME`. A listed key that is already there becomes managed and keeps its options.
+Only managed keys are removed. Warns about other keys.
+A removed key is recorded as `holdfast-revoked:NAME`, and is removed again if it returns.
+A listed key from Google's guest agent gets a managed copy. Once removed, it is also blocked, because the agent restores it.
+
+Returns:
+    removed (dict): The operator's name by fingerprint for each key that is removed.
+"""
 
 from __future__ import annotations
 
@@ -15,20 +24,10 @@ from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: baseline_authorized_keys
-short_description: Installs the operators' SSH keys and removes those of former operators
-description:
-  - A managed key has the comment C(holdfast:NAME). A listed key that is already there becomes managed and keeps its options.
-  - Only managed keys are removed. Warns about other keys.
-  - A removed key is recorded as C(holdfast-revoked:NAME), and is removed again if it returns.
-  - A listed key from Google's guest agent gets a managed copy. Once removed, it is also blocked, because the agent restores it.
-options:
-  user: {type: str, required: true, description: The account that operators log in to.}
-  operators: {type: dict, required: true, description: Each operator's name by public key (type and base64 text).}
-author: Holdfast
-"""
-RETURN = "removed: {type: dict, returned: success, description: The operator's name by fingerprint for each key that is removed.}"
+ARGUMENT_SPEC = {
+    "user": {"type": "str", "required": True},  # the account that operators log in to
+    "operators": {"type": "dict", "required": True},  # each operator's name by public key (type and base64 text)
+}
 
 MARK = "holdfast:"
 LINE = re.compile(r'\s*(?P<options>(?!#)(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+)??(?P<type>[\w@.-]+)\s+(?P<blob>AAAA[\w+/=]+)\s*(?P<comment>.*)')
@@ -128,8 +127,7 @@ def write(path: Path, text: str, account: pwd.struct_passwd) -> None:
 
 
 def main() -> None:
-    options = {"user": {"type": "str", "required": True}, "operators": {"type": "dict", "required": True}}
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     account, operators = pwd.getpwnam(module.params["user"]), module.params["operators"]
     path = keys_file(module, account)
     if path is None:

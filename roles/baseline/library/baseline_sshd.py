@@ -1,5 +1,17 @@
 #!/usr/bin/python
-"""Reads the state of the SSH server and of root's account, in one round trip."""
+"""Reads the state of the SSH server and of root's account, in one round trip.
+
+Changes nothing. Warns if another file overrides Holdfast's login settings.
+
+Returns:
+    config (str): Holdfast's drop-in; empty if it is missing or has the wrong owner or mode.
+    pending (bool): Whether an interrupted run left a change unconfirmed.
+    root_login (bool): Whether the last confirmed drop-in lets root log in.
+    root_locked (bool): Whether root's password is locked.
+    has_penalties (bool): Whether sshd knows PerSourcePenaltyExemptList.
+    host_keys (list): The server's public keys as type and base64 text.
+    obstacle (str): Why a restart of sshd would lock the user out; empty if nothing is known.
+"""
 
 from __future__ import annotations
 
@@ -9,23 +21,9 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: baseline_sshd
-short_description: Reads the SSH server's configuration and whether root's password is locked
-description: Changes nothing. Warns if another file overrides Holdfast's login settings.
-options:
-  user: {type: str, required: true, description: The user that Ansible connects as.}
-author: Holdfast
-"""
-RETURN = """
-config: {type: str, returned: success, description: "Holdfast's drop-in; empty if it is missing or has the wrong owner or mode."}
-pending: {type: bool, returned: success, description: Whether an interrupted run left a change unconfirmed.}
-root_login: {type: bool, returned: success, description: Whether the last confirmed drop-in lets root log in.}
-root_locked: {type: bool, returned: success, description: Whether root's password is locked.}
-has_penalties: {type: bool, returned: success, description: Whether sshd knows PerSourcePenaltyExemptList.}
-host_keys: {type: list, returned: success, description: The server's public keys as type and base64 text.}
-obstacle: {type: str, returned: success, description: "Why a restart of sshd would lock the user out; empty if nothing is known."}
-"""
+ARGUMENT_SPEC = {
+    "user": {"type": "str", "required": True},  # the user that Ansible connects as
+}
 
 CONFIG = Path("/etc/ssh/sshd_config.d/10-holdfast.conf")
 #: Exists while an SSH change is unconfirmed. holdfast-ssh-change creates it.
@@ -71,7 +69,7 @@ def read(path: Path) -> str:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"user": {"type": "str", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     user, config, sshd = module.params["user"], read(CONFIG), module.get_bin_path("sshd", required=True)
 
     # sshd -T reads the files, so it shows edits that the server has not loaded yet. Rolling back our drop-in would not undo those.

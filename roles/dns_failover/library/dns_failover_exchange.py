@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""The part of the action dns_failover_ask that runs on the host. It needs only the standard library."""
+"""The part of the action dns_failover_ask that runs on the host. It needs only the standard library.
+
+Sends DNS queries over UDP, and returns the raw responses.
+
+Returns:
+    exchanges (list): For each server: server, responses (hex, until one is missing), problem.
+"""
 
 import socket
 import time
@@ -7,19 +13,12 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: dns_failover_exchange
-short_description: Sends DNS queries over UDP, and returns the raw responses
-options:
-  queries: {type: list, elements: str, required: true, description: Packets in hex.}
-  servers: {type: list, elements: str, required: true, description: Addresses of the name servers.}
-  port: {type: int, default: 53, description: Their UDP port.}
-  timeout_seconds: {type: float, default: 1, description: The timeout of each of a query's three attempts.}
-author: Holdfast
-"""
-RETURN = (
-    'exchanges: {type: list, returned: always, description: "For each server: server, responses (hex, until one is missing), problem."}'
-)
+ARGUMENT_SPEC = {
+    "queries": {"type": "list", "elements": "str", "required": True},  # packets in hex
+    "servers": {"type": "list", "elements": "str", "required": True},  # addresses of the name servers
+    "port": {"type": "int", "default": 53},  # their UDP port
+    "timeout_seconds": {"type": "float", "default": 1},  # the timeout of each of a query's three attempts
+}
 
 
 def exchange(server: str, port: int, query: bytes, seconds: float) -> bytes:
@@ -54,15 +53,7 @@ def query_server(server: str, params: dict[str, Any]) -> dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "queries": {"type": "list", "elements": "str", "required": True},
-            "servers": {"type": "list", "elements": "str", "required": True},
-            "port": {"type": "int", "default": 53},
-            "timeout_seconds": {"type": "float", "default": 1},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.exit_json(changed=False, exchanges=[query_server(server, module.params) for server in module.params["servers"]])
 
 

@@ -1,5 +1,16 @@
 #!/usr/bin/python
-"""Installs gdnsd's configuration, zone and active region as one transaction. On failure, the previous files are served."""
+"""Installs gdnsd's configuration, zone and active region as one transaction. On failure, the previous files are served.
+
+Refuses an epoch below the stored one, and another region at the same epoch.
+Without a move it keeps the stored region, unless another name server has a higher epoch. Then it adopts that one.
+Files are installed only after gdnsd has validated them, and are rolled back if gdnsd fails to load them.
+
+Returns:
+    region (str): The region that is held now.
+    epoch (int): Its epoch.
+    switchover (bool): Whether a switchover is pending.
+    taken_epoch (int, when the epoch was refused): The one that this server holds; a move needs a higher one.
+"""
 
 from __future__ import annotations
 
@@ -19,31 +30,17 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.dns_failover_moves import Held, Refused, Taken, next_held
 
-DOCUMENTATION = """
-module: dns_failover_serve
-short_description: Serves the zone with gdnsd for the stored region, or moves it to another region
-description:
-  - Refuses an epoch below the stored one, and another region at the same epoch.
-  - Without a move it keeps the stored region, unless another name server has a higher epoch. Then it adopts that one.
-  - Files are installed only after gdnsd has validated them, and are rolled back if gdnsd fails to load them.
-options:
-  domain: {type: str, required: true, description: Name of the zone.}
-  config: {type: str, required: true, description: Text of gdnsd's configuration.}
-  zone: {type: str, required: true, description: "Text of the zone, with the placeholders @region@ and @epoch@."}
-  region: {type: str, required: true, description: "The region to move to, or the one to begin with."}
-  epoch: {type: int, required: true, description: "Its epoch."}
-  moves: {type: bool, required: true, description: Whether to move to region and epoch. Otherwise they are only initial values.}
-  switchover: {type: bool, default: false, description: "Until the next move, answer with whichever region has healthy edges."}
-  known_region: {type: str, default: "", description: The region of the name server with the highest epoch; empty if unknown.}
-  known_epoch: {type: int, default: -1, description: "Its epoch."}
-author: Holdfast
-"""
-RETURN = """
-region: {type: str, returned: success, description: The region that is held now.}
-epoch: {type: int, returned: success, description: Its epoch.}
-switchover: {type: bool, returned: success, description: Whether a switchover is pending.}
-taken_epoch: {type: int, returned: "when the epoch was refused", description: The one that this server holds; a move needs a higher one.}
-"""
+ARGUMENT_SPEC = {
+    "domain": {"type": "str", "required": True},  # name of the zone
+    "config": {"type": "str", "required": True},  # text of gdnsd's configuration
+    "zone": {"type": "str", "required": True},  # text of the zone, with the placeholders @region@ and @epoch@
+    "region": {"type": "str", "required": True},  # the region to move to, or the one to begin with
+    "epoch": {"type": "int", "required": True},  # its epoch
+    "moves": {"type": "bool", "required": True},  # Whether to move to region and epoch. Otherwise they are only initial values.
+    "switchover": {"type": "bool", "default": False},  # until the next move, answer with whichever region has healthy edges
+    "known_region": {"type": "str", "default": ""},  # the region of the name server with the highest epoch; empty if unknown
+    "known_epoch": {"type": "int", "default": -1},  # its epoch
+}
 
 GDNSD = Path("/etc/gdnsd")
 HELD = Path("/etc/holdfast/dns_failover")
@@ -200,20 +197,7 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "domain": {"type": "str", "required": True},
-            "config": {"type": "str", "required": True},
-            "zone": {"type": "str", "required": True},
-            "region": {"type": "str", "required": True},
-            "epoch": {"type": "int", "required": True},
-            "moves": {"type": "bool", "required": True},
-            "switchover": {"type": "bool", "default": False},
-            "known_region": {"type": "str", "default": ""},
-            "known_epoch": {"type": "int", "default": -1},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     try:
         with alone(HELD):
             result = serve(module.params, module.check_mode)

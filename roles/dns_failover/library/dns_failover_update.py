@@ -1,5 +1,18 @@
 #!/usr/bin/python
-"""Maintains Holdfast's DNS records on an external primary name server, with atomic, signed dynamic updates (RFC 2136)."""
+"""Maintains Holdfast's DNS records on an external primary name server, with atomic, signed dynamic updates (RFC 2136).
+
+Refuses an epoch below the current one, and another region at the same epoch. The TXT record of epoch.<domain>, as read, is the update's
+prerequisite, so the server rejects the update after a concurrent change. The module then starts over.
+cp, ap and epoch are replaced in one atomic update.
+Without a move it keeps the current region. All messages are signed and use TCP. In check mode, or if nothing changes, it sends a no-op
+update to verify that the key is valid and authorized.
+
+Returns:
+    region (str): The region that is held now.
+    epoch (int): Its epoch.
+    behind (list): Those of others that do not answer it yet.
+    taken_epoch (int, when the epoch was refused): The one that is held; a move needs a higher one.
+"""
 
 from __future__ import annotations
 
@@ -22,42 +35,24 @@ try:
 except ImportError:
     dns = None  # type: ignore[assignment]
 
-DOCUMENTATION = """
-module: dns_failover_update
-short_description: Updates the DNS records on a primary name server for its current region, or moves them to another region
-description:
-  - >-
-    Refuses an epoch below the current one, and another region at the same epoch. The TXT record of epoch.<domain>, as read, is the update's
-    prerequisite, so the server rejects the update after a concurrent change. The module then starts over.
-  - cp, ap and epoch are replaced in one atomic update.
-  - >-
-    Without a move it keeps the current region. All messages are signed and use TCP. In check mode, or if nothing changes, it sends a no-op
-    update to verify that the key is valid and authorized.
-options:
-  server: {type: str, required: true, description: Address of the primary name server.}
-  port: {type: int, default: 53, description: Its TCP port.}
-  zone: {type: str, required: true, description: The zone that the names are in.}
-  domain: {type: str, required: true, description: "The parent domain of cp, ap and epoch."}
-  key_name: {type: str, required: true, description: Name of the TSIG key.}
-  key_algorithm: {type: str, default: hmac-sha256, description: Its algorithm.}
-  key_secret: {type: str, required: true, description: "Its secret, in base64."}
-  ttl_seconds: {type: int, required: true, description: How long resolvers may keep an answer.}
-  addresses: {type: dict, required: true, description: "For each region the addresses of the edges to answer with, IPv4 and IPv6."}
-  region: {type: str, required: true, description: "The region to move to, or the one to begin with."}
-  epoch: {type: int, required: true, description: "Its epoch."}
-  moves: {type: bool, required: true, description: Whether to move to region and epoch. Otherwise they are only initial values.}
-  known_region: {type: str, default: "", description: The region of the name server with the highest epoch; empty if unknown.}
-  known_epoch: {type: int, default: -1, description: "Its epoch."}
-  others: {type: list, elements: str, default: [], description: "The zone's other name servers, polled until they have the change."}
-  wait_seconds: {type: float, default: 10, description: How long to poll them. A late server causes only a warning.}
-author: Holdfast
-"""
-RETURN = """
-region: {type: str, returned: success, description: The region that is held now.}
-epoch: {type: int, returned: success, description: Its epoch.}
-behind: {type: list, returned: success, description: Those of others that do not answer it yet.}
-taken_epoch: {type: int, returned: "when the epoch was refused", description: The one that is held; a move needs a higher one.}
-"""
+ARGUMENT_SPEC = {
+    "server": {"type": "str", "required": True},  # address of the primary name server
+    "port": {"type": "int", "default": 53},  # its TCP port
+    "zone": {"type": "str", "required": True},  # the zone that the names are in
+    "domain": {"type": "str", "required": True},  # the parent domain of cp, ap and epoch
+    "key_name": {"type": "str", "required": True, "no_log": False},  # name of the TSIG key
+    "key_algorithm": {"type": "str", "default": "hmac-sha256", "no_log": False},
+    "key_secret": {"type": "str", "required": True, "no_log": True},  # its secret, in base64
+    "ttl_seconds": {"type": "int", "required": True},  # how long resolvers may keep an answer
+    "addresses": {"type": "dict", "required": True},  # for each region the addresses of the edges to answer with, IPv4 and IPv6
+    "region": {"type": "str", "required": True},  # the region to move to, or the one to begin with
+    "epoch": {"type": "int", "required": True},  # its epoch
+    "moves": {"type": "bool", "required": True},  # Whether to move to region and epoch. Otherwise they are only initial values.
+    "known_region": {"type": "str", "default": ""},  # the region of the name server with the highest epoch; empty if unknown
+    "known_epoch": {"type": "int", "default": -1},  # its epoch
+    "others": {"type": "list", "elements": "str", "default": []},  # the zone's other name servers, polled until they have the change
+    "wait_seconds": {"type": "float", "default": 10},  # How long to poll them. A late server causes only a warning.
+}
 
 #: The timeout per response, and the number of attempts after a concurrent change or a lost response.
 SECONDS, TRIES = 5.0, 4
@@ -249,27 +244,7 @@ def _epoch_of(question: Any, server: str, port: int) -> int:
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "server": {"type": "str", "required": True},
-            "port": {"type": "int", "default": 53},
-            "zone": {"type": "str", "required": True},
-            "domain": {"type": "str", "required": True},
-            "key_name": {"type": "str", "required": True, "no_log": False},
-            "key_algorithm": {"type": "str", "default": "hmac-sha256", "no_log": False},
-            "key_secret": {"type": "str", "required": True, "no_log": True},
-            "ttl_seconds": {"type": "int", "required": True},
-            "addresses": {"type": "dict", "required": True},
-            "region": {"type": "str", "required": True},
-            "epoch": {"type": "int", "required": True},
-            "moves": {"type": "bool", "required": True},
-            "known_region": {"type": "str", "default": ""},
-            "known_epoch": {"type": "int", "default": -1},
-            "others": {"type": "list", "elements": "str", "default": []},
-            "wait_seconds": {"type": "float", "default": 10},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     if dns is None:
         module.fail_json(msg=missing_required_lib("dnspython") + " playbooks/names.yml installs python3-dnspython.")
     p = module.params

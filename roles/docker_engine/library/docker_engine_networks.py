@@ -1,5 +1,15 @@
 #!/usr/bin/python
-"""Finds which addresses the host would no longer reach, because Docker takes their networks for containers."""
+"""Finds which addresses the host would no longer reach, because Docker takes their networks for containers.
+
+Read-only; Docker need not be installed. Existing networks are read from the routing table, and future ones are predicted with the
+engine's own algorithm.
+The engine avoids directly routed networks and the host's name servers, but not networks behind a gateway.
+
+Returns:
+    refused (list): Addresses that a future network would shadow, and needed ones that recreated networks would shadow again. Each has
+        address, name and network (Docker's).
+    already (list): Addresses that are already shadowed, in the same format.
+"""
 
 from __future__ import annotations
 
@@ -17,32 +27,12 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: docker_engine_networks
-short_description: Find addresses that overlap Docker's networks
-description:
-  - Read-only; Docker need not be installed. Existing networks are read from the routing table, and future ones are predicted
-    with the engine's own algorithm.
-  - The engine avoids directly routed networks and the host's name servers, but not networks behind a gateway.
-options:
-  settings: {type: dict, required: true, description: Settings that will be merged into daemon.json.}
-  networks: {type: int, required: true, description: Number of networks besides Docker's default bridge.}
-  reached:
-    type: list
-    elements: dict
-    required: true
-    description: "Addresses, networks or names (networks), their origin (name), and whether Holdfast depends on them (needed)."
-author: Holdfast
-"""
-RETURN = """
-refused:
-  type: list
-  returned: always
-  description: >-
-    Addresses that a future network would shadow, and needed ones that recreated networks would shadow again.
-    Each has address, name and network (Docker's).
-already: {type: list, returned: always, description: "Addresses that are already shadowed, in the same format."}
-"""
+ARGUMENT_SPEC = {
+    "settings": {"type": "dict", "required": True},  # settings that will be merged into daemon.json
+    "networks": {"type": "int", "required": True},  # number of networks besides Docker's default bridge
+    # Addresses, networks or names (networks), their origin (name), and whether Holdfast depends on them (needed).
+    "reached": {"type": "list", "elements": "dict", "required": True},
+}
 
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 CONFIGURATION = Path("/etc/docker/daemon.json")
@@ -177,12 +167,7 @@ def look(
 
 
 def main() -> None:
-    options = {
-        "settings": {"type": "dict", "required": True},
-        "networks": {"type": "int", "required": True},
-        "reached": {"type": "list", "elements": "dict", "required": True},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given = module.params
     reached = [*given["reached"], {"name": "this SSH connection", "networks": ssh_client()}]
     try:

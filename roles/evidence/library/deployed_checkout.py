@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""The host's record of the checkout that last deployed to it."""
+"""The host's record of the checkout that last deployed to it.
+
+Never reports a change, because the record differs for each operator and commit, and affects no service.
+
+Returns:
+    record (dict): The previous description with its time; empty if there is none.
+"""
 
 from __future__ import annotations
 
@@ -10,17 +16,12 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: deployed_checkout
-short_description: Reads or writes the record of the deployed checkout
-description: Never reports a change, because the record differs for each operator and commit, and affects no service.
-options:
-  path: {type: path, required: true, description: The record's file.}
-  checkout: {type: dict, description: The description to record. Without it the module only reads.}
-  tokens: {type: list, elements: str, description: The deployed tokens' hashes. Earlier ones that it lacks are recorded as revoked.}
-author: Holdfast
-"""
-RETURN = "record: {type: dict, returned: success, description: The previous description with its time; empty if there is none.}"
+ARGUMENT_SPEC = {
+    "path": {"type": "path", "required": True},  # the record's file
+    "checkout": {"type": "dict"},  # The description to record. Without it the module only reads.
+    # The deployed tokens' hashes. Earlier ones that it lacks are recorded as revoked.
+    "tokens": {"type": "list", "elements": "str", "default": [], "no_log": False},
+}
 
 
 def read(path: Path) -> dict[str, Any]:
@@ -43,9 +44,7 @@ def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[s
 
 
 def main() -> None:
-    options = {"path": {"type": "path", "required": True}, "checkout": {"type": "dict"}}
-    tokens = {"type": "list", "elements": "str", "default": [], "no_log": False}
-    module = AnsibleModule(argument_spec=options | {"tokens": tokens}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     path = Path(module.params["path"])
     record = read(path)
     if module.params["checkout"] and not module.check_mode:

@@ -1,5 +1,12 @@
 #!/usr/bin/python
-"""Merges the latest drill results of all operators into one file for node_exporter's textfile collector."""
+"""Merges the latest drill results of all operators into one file for node_exporter's textfile collector.
+
+Keeps each runbook's latest drill and latest passed drill, by end time, from any control machine.
+The file is replaced atomically under an flock of its directory, so scrapes see no partial file and concurrent runs lose nothing.
+
+Returns:
+    path (str): The file.
+"""
 
 from __future__ import annotations
 
@@ -13,18 +20,10 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.holdfast_textfile import write
 
-DOCUMENTATION = """
-module: drill_metrics
-short_description: Merges one control machine's latest drill metrics into the shared textfile
-description:
-  - Keeps each runbook's latest drill and latest passed drill, by end time, from any control machine.
-  - The file is replaced atomically under an flock of its directory, so scrapes see no partial file and concurrent runs lose nothing.
-options:
-  directory: {type: path, required: true, description: Directory of the textfile collector; made when it is not there.}
-  text: {type: str, required: true, description: What `holdfast evidence metrics` printed.}
-author: Holdfast
-"""
-RETURN = "path: {type: str, returned: success, description: The file.}"
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # directory of the textfile collector; made when it is not there
+    "text": {"type": "str", "required": True},  # what `holdfast evidence metrics` printed
+}
 
 FILE = "holdfast_drills.prom"
 SERIES = re.compile(r'(holdfast_drill_\w+)\{runbook="((?:[^"\\]|\\.)*)"\} ([0-9.]+)')
@@ -96,7 +95,7 @@ def land(directory: Path, incoming: str) -> bool:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"directory": {"type": "path", "required": True}, "text": {"type": "str", "required": True}})
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
     directory = Path(module.params["directory"])
     try:
         changed = land(directory, module.params["text"])

@@ -1,5 +1,13 @@
 #!/usr/bin/python
-"""Reads and updates a monitor's copy of the run records, for the action plugin share_records."""
+"""Reads and updates a monitor's copy of the run records, for the action plugin share_records.
+
+A stored record or report is never replaced. Only `index.html` is. Storing files deletes all but the newest 1,000 runs.
+
+Returns:
+    missing (list): The known paths that the monitor lacks; also index.html if it has none.
+    lost (list): The path of record.json for each run directory that has none.
+    files (dict): Text by relative path of the files that are not known.
+"""
 
 from __future__ import annotations
 
@@ -10,34 +18,17 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: run_records
-short_description: Stores run records on a monitor, and compares them with the control machine's
-description: A stored record or report is never replaced. Only C(index.html) is. Storing files deletes all but the newest 1,000 runs.
-options:
-  directory: {type: path, required: true, description: Holds a subdirectory for each run.}
-  known: {type: list, elements: str, required: true, description: Relative paths of the files that the control machine has.}
-  files: {type: dict, default: {}, description: Text to store by relative path.}
-author: Holdfast
-"""
-RETURN = """
-missing: {type: list, returned: success, description: The known paths that the monitor lacks; also index.html if it has none.}
-lost: {type: list, returned: success, description: The path of record.json for each run directory that has none.}
-files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
-"""
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # holds a subdirectory for each run
+    "known": {"type": "list", "elements": "str", "required": True},  # relative paths of the files that the control machine has
+    "files": {"type": "dict", "default": {}},  # text to store by relative path
+}
 #: The glob for run directories, whose names start with a timestamp, and how many runs a monitor keeps.
 RUN, MAX_RUNS = "[0-9]*T*Z-*", 1000
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "directory": {"type": "path", "required": True},
-            "known": {"type": "list", "elements": "str", "required": True},
-            "files": {"type": "dict", "default": {}},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     root, known = Path(module.params["directory"]), set(module.params["known"])
     os.umask(0o022)  # Prometheus serves the records, so it must be able to read them
     for name, text in module.params["files"].items():

@@ -1,5 +1,13 @@
 #!/usr/bin/python
-"""A host's runbook lock, which records the current run and its last heartbeat."""
+"""A host's runbook lock, which records the current run and its last heartbeat.
+
+The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
+
+Returns:
+    lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds.
+    taken (bool): Whether it is this run's.
+    taken_over (dict): The lock that was taken over, or {}.
+"""
 
 from __future__ import annotations
 
@@ -13,32 +21,19 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: runbook_lock
-short_description: Acquires, renews, reads and releases the runbook lock on a host
-description: The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
-options:
-  path: {type: path, required: true, description: The lock file.}
-  state:
-    type: str
-    choices: [read, taken, renewed, free]
-    required: true
-    description: What to do. C(renewed) fails when the lock is not this run's any more; C(free) leaves another run's lock alone.
-  run: {type: str, required: true, description: "Name of this run, unique."}
-  runbook: {type: str, default: "", description: The runbook this run executes.}
-  holder: {type: str, default: "", description: "Who runs it, as operator@control-machine."}
-  pid: {type: int, default: 0, description: Process of this run on the control machine.}
-  stale_seconds: {type: int, default: 0, description: A lock whose heartbeat is older may be taken over; 0 for never.}
-  take_over: {type: str, default: "", description: Holder whose lock is to be taken over.}
-  over: {type: str, default: "", description: Name of a run known to have ended without freeing its lock.}
-  allows_failover: {type: bool, default: false, description: Whether automatic failover stays active meanwhile.}
-author: Holdfast
-"""
-RETURN = """
-lock: {type: dict, returned: always, description: "The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds."}
-taken: {type: bool, returned: always, description: Whether it is this run's.}
-taken_over: {type: dict, returned: always, description: "The lock that was taken over, or {}."}
-"""
+ARGUMENT_SPEC = {
+    "path": {"type": "path", "required": True},  # the lock file
+    # What to do. `renewed` fails when the lock is not this run's any more; `free` leaves another run's lock alone.
+    "state": {"type": "str", "choices": ["read", "taken", "renewed", "free"], "required": True},
+    "run": {"type": "str", "required": True},  # name of this run, unique
+    "runbook": {"type": "str", "default": ""},  # the runbook this run executes
+    "holder": {"type": "str", "default": ""},  # who runs it, as operator@control-machine
+    "pid": {"type": "int", "default": 0},  # process of this run on the control machine
+    "stale_seconds": {"type": "int", "default": 0},  # a lock whose heartbeat is older may be taken over; 0 for never
+    "take_over": {"type": "str", "default": ""},  # holder whose lock is to be taken over
+    "over": {"type": "str", "default": ""},  # name of a run known to have ended without freeing its lock
+    "allows_failover": {"type": "bool", "default": False},  # whether automatic failover stays active meanwhile
+}
 
 
 def read(path: Path) -> dict[str, Any]:
@@ -94,17 +89,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "path": {"type": "path", "required": True},
-            "state": {"type": "str", "choices": ["read", "taken", "renewed", "free"], "required": True},
-            "run": {"type": "str", "required": True},
-            "allows_failover": {"type": "bool", "default": False},
-            **{name: {"type": "str", "default": ""} for name in ("runbook", "holder", "take_over", "over")},
-            **{name: {"type": "int", "default": 0} for name in ("pid", "stale_seconds")},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     folder = Path(module.params["path"]).parent
     if module.params["state"] == "taken" and not module.check_mode:
         folder.mkdir(mode=0o755, exist_ok=True)

@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""Removes Holdfast's superseded images from a host and, on the registry's host, from the registry."""
+"""Removes Holdfast's superseded images from a host and, on the registry's host, from the registry.
+
+Only images from Holdfast's registry and its restore drill images are considered.
+
+Returns:
+    removed (list): The names of the removed images.
+"""
 
 from __future__ import annotations
 
@@ -11,19 +17,13 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
 
-DOCUMENTATION = """
-module: images_prune
-short_description: Remove the images that no container and no recorded version uses
-description: Only images from Holdfast's registry and its restore drill images are considered.
-options:
-  registry: {type: str, required: true, description: Address and port of the registry.}
-  keep: {type: list, elements: str, required: true, description: Images to keep, by digest.}
-  username: {type: str, description: "The registry's user. If given, the removed images are deleted from the registry too."}
-  password: {type: str, description: That user's password.}
-  ca_file: {type: path, description: The registry's CA.}
-author: Holdfast
-"""
-RETURN = "removed: {type: list, returned: success, description: The names of the removed images.}"
+ARGUMENT_SPEC = {
+    "registry": {"type": "str", "required": True},  # address and port of the registry
+    "keep": {"type": "list", "elements": "str", "required": True},  # images to keep, by digest
+    "username": {"type": "str"},  # The registry's user. If given, the removed images are deleted from the registry too.
+    "password": {"type": "str", "no_log": True},
+    "ca_file": {"type": "path"},  # the registry's CA
+}
 
 #: Names the current restore drill image, which role backup builds on the host.
 BACKUP_SETTINGS = Path("/etc/holdfast/backup_server/settings.json")
@@ -55,14 +55,7 @@ def delete_manifest(name: str, params: dict[str, Any]) -> None:
 
 
 def main() -> None:
-    options = {
-        "registry": {"type": "str", "required": True},
-        "keep": {"type": "list", "elements": "str", "required": True},
-        "username": {"type": "str"},
-        "password": {"type": "str", "no_log": True},
-        "ca_file": {"type": "path"},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
 
     def docker(*arguments: str) -> str:
         return str(module.run_command(["docker", *arguments], check_rc=True)[1])

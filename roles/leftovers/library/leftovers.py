@@ -1,5 +1,12 @@
 #!/usr/bin/python
-"""Lists a host's unused data, backups, volumes and images with size and age, and removes the named ones."""
+"""Lists a host's unused data, backups, volumes and images with size and age, and removes the named ones.
+
+Anything that a container uses or an inventory node owns is never listed, and only listed entries can be removed.
+
+Returns:
+    leftovers (list): What is there: name, what, bytes, days.
+    removed (list): What was removed.
+"""
 
 from __future__ import annotations
 
@@ -16,22 +23,13 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: leftovers
-short_description: List unused data, backups, volumes and images, and remove them by name
-description: Anything that a container uses or an inventory node owns is never listed, and only listed entries can be removed.
-options:
-  nodes: {type: list, elements: str, required: true, description: Names of the host's nodes.}
-  data: {type: path, required: true, description: Directory with the nodes' data directories.}
-  store: {type: path, required: true, description: Directory with the nodes' backups.}
-  images: {type: list, elements: str, required: true, description: Images of the inventory, by digest.}
-  remove: {type: list, elements: str, default: [], description: "What to remove, each as listed."}
-author: Holdfast
-"""
-RETURN = """
-leftovers: {type: list, elements: dict, returned: success, description: "What is there: name, what, bytes, days."}
-removed: {type: list, elements: str, returned: success, description: What was removed.}
-"""
+ARGUMENT_SPEC = {
+    "nodes": {"type": "list", "elements": "str", "required": True},  # names of the host's nodes
+    "data": {"type": "path", "required": True},  # directory with the nodes' data directories
+    "store": {"type": "path", "required": True},  # directory with the nodes' backups
+    "images": {"type": "list", "elements": "str", "required": True},  # images of the inventory, by digest
+    "remove": {"type": "list", "elements": "str", "default": []},  # what to remove, each as listed
+}
 KEPT = ".before-"
 #: The staging directory of restores.
 STAGING = ".restore"
@@ -137,10 +135,7 @@ def age(stamp: str) -> int:
 
 
 def main() -> None:
-    lists = {name: {"type": "list", "elements": "str", "required": True} for name in ("nodes", "images")}
-    paths = {name: {"type": "path", "required": True} for name in ("data", "store")}
-    remove = {"remove": {"type": "list", "elements": "str", "default": []}}
-    module = AnsibleModule(argument_spec={**lists, **paths, **remove}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     wanted = module.params
     try:
         host = Host(wanted)

@@ -1,4 +1,9 @@
-"""An Ansible module for the control machine that manages silences and reports which alerts fired."""
+"""An Ansible module for the control machine that manages silences and reports which alerts fired.
+
+Returns:
+    fired (dict, with since): Alert with its labels -> seconds after `since`, the first one first.
+    missed (list, with since): Those of `awaited` that did not fire.
+"""
 
 import socket
 import time
@@ -11,25 +16,18 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.monitoring_ask import Monitor
 
-DOCUMENTATION = """
-module: monitoring_alerts
-short_description: Creates and expires silences, and lists the alerts that fired
-options:
-  monitors: {type: list, elements: str, required: true, description: Their addresses. One must answer.}
-  username: {type: str, required: true, description: Name to log in with.}
-  password: {type: str, required: true, description: Its password.}
-  ca_file: {type: path, required: true, description: The CA that signed their certificates.}
-  silence: {type: list, elements: str, default: [], description: "Regions. `none` is for alerts of no region. The heartbeat goes on."}
-  seconds: {type: int, default: 600, description: When the silence ends by itself.}
-  unsilence: {type: list, elements: str, default: [], description: Regions whose silences to expire.}
-  reason: {type: str, default: planned work, description: The silence's comment.}
-  since: {type: str, default: "", description: A timestamp. Returns the alerts that fired since then.}
-  awaited: {type: list, elements: str, default: [], description: "Alerts that must fire, such as `RegionUnseen east`; for two minutes."}
-"""
-RETURN = """
-fired: {type: dict, returned: with since, description: "Alert with its labels -> seconds after `since`, the first one first."}
-missed: {type: list, returned: with since, description: Those of C(awaited) that did not fire.}
-"""
+ARGUMENT_SPEC = {
+    "monitors": {"type": "list", "elements": "str", "required": True},  # Their addresses. One must answer.
+    "username": {"type": "str", "required": True},
+    "password": {"type": "str", "required": True, "no_log": True},
+    "ca_file": {"type": "path", "required": True},  # the CA that signed their certificates
+    "silence": {"type": "list", "elements": "str", "default": []},  # Regions. `none` is for alerts of no region. The heartbeat goes on.
+    "seconds": {"type": "int", "default": 600},  # when the silence ends by itself
+    "unsilence": {"type": "list", "elements": "str", "default": []},  # regions whose silences to expire
+    "reason": {"type": "str", "default": "planned work"},  # the silence's comment
+    "since": {"type": "str", "default": ""},  # A timestamp. Returns the alerts that fired since then.
+    "awaited": {"type": "list", "elements": "str", "default": []},  # alerts that must fire, such as `RegionUnseen east`; for two minutes
+}
 
 AUTHOR = "holdfast"
 NONE = "none"
@@ -111,20 +109,7 @@ def reachable(addresses: list[str], port: int) -> list[str]:
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "monitors": {"type": "list", "elements": "str", "required": True},
-            "username": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
-            "silence": {"type": "list", "elements": "str", "default": []},
-            "seconds": {"type": "int", "default": 600},
-            "unsilence": {"type": "list", "elements": "str", "default": []},
-            "reason": {"type": "str", "default": "planned work"},
-            "since": {"type": "str", "default": ""},
-            "awaited": {"type": "list", "elements": "str", "default": []},
-        }
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
     given = module.params
     login = (given["username"], given["password"], given["ca_file"])
     result: dict[str, Any] = {"changed": bool(given["silence"] or given["unsilence"])}

@@ -1,4 +1,7 @@
-"""An Ansible module that checks receivers and message templates with amtool, and shows its errors without secrets."""
+"""An Ansible module that checks receivers and message templates with amtool, and shows its errors without secrets.
+
+Does nothing where amtool is not installed.
+"""
 
 import json
 import re
@@ -7,18 +10,16 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.monitoring_receivers import Receiver, integrations, leaves, redact
 
-DOCUMENTATION = """
-module: monitoring_amtool
-short_description: Checks receivers and message templates with amtool; does nothing where amtool is not installed
-options:
-  receivers: {type: str, required: true, description: "The receivers, as JSON. Of a list, Ansible would mask every word in the result."}
-  templates: {type: str, required: true, description: "File name -> text of the template files in the order of loading, as JSON."}
-"""
+ARGUMENT_SPEC = {
+    # The receivers, as JSON. Of a list, Ansible would mask every word in the result.
+    "receivers": {"type": "str", "required": True, "no_log": True},
+    # File name -> text of the template files in the order of loading, as JSON.
+    "templates": {"type": "str", "required": True, "no_log": True},
+}
 
 LABELS = {"alertname": "NodeDown", "severity": "warning", "region": "east", "instance": "a1"}
 ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "https://monitor/alerts.html"}
@@ -79,8 +80,7 @@ def errors(amtool: Amtool, receivers: list[Receiver]) -> Iterator[str]:
 
 
 def main() -> None:
-    secret: dict[str, Any] = {"type": "str", "required": True, "no_log": True}
-    module = AnsibleModule(argument_spec={"receivers": secret, "templates": secret}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     if shutil.which("amtool"):
         with tempfile.TemporaryDirectory() as directory:
             amtool = Amtool(Path(directory), json.loads(module.params["templates"]))

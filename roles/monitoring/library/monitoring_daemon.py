@@ -14,19 +14,16 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.monitoring_ask import Monitor
 
-DOCUMENTATION = """
-module: monitoring_daemon
-short_description: Restarts or reloads a daemon whose files have changed, and waits until it is ready
-options:
-  unit: {type: str, required: true, description: The systemd unit.}
-  startup_files: {type: list, elements: str, required: true, description: Patterns of the files that it reads only at startup.}
-  reload_files: {type: list, elements: str, required: true, description: Patterns of the files that a reload applies.}
-  state_file: {type: path, required: true, description: Where to record what was applied.}
-  ready_url: {type: str, required: true, description: Answers with 200 when the daemon is ready.}
-  username: {type: str, required: true, description: Name to log in with.}
-  password: {type: str, required: true, description: Its password.}
-  ca_file: {type: path, required: true, description: The CA that signed the daemon's certificate.}
-"""
+ARGUMENT_SPEC = {
+    "unit": {"type": "str", "required": True},  # the systemd unit
+    "startup_files": {"type": "list", "elements": "str", "required": True},  # patterns of the files that it reads only at startup
+    "reload_files": {"type": "list", "elements": "str", "required": True},  # patterns of the files that a reload applies
+    "state_file": {"type": "path", "required": True},  # where to record what was applied
+    "ready_url": {"type": "str", "required": True},  # answers with 200 when the daemon is ready
+    "username": {"type": "str", "required": True},
+    "password": {"type": "str", "required": True, "no_log": True},
+    "ca_file": {"type": "path", "required": True},  # the CA that signed the daemon's certificate
+}
 
 #: Prometheus first replays its write-ahead log.
 READY_SECONDS = 300
@@ -90,18 +87,7 @@ def apply(unit: str, startup_files: list[str], reload_files: list[str], state_fi
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "unit": {"type": "str", "required": True},
-            "startup_files": {"type": "list", "elements": "str", "required": True},
-            "reload_files": {"type": "list", "elements": "str", "required": True},
-            "state_file": {"type": "path", "required": True},
-            "ready_url": {"type": "str", "required": True},
-            "username": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
-        }
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
     given = module.params
     unit, ready = given["unit"], Monitor(given["ready_url"], given["username"], given["password"], given["ca_file"])
     try:

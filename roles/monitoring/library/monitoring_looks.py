@@ -8,21 +8,18 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.monitoring_ask import Monitor
 
-DOCUMENTATION = """
-module: monitoring_looks
-short_description: Items of the checklist about monitoring
-options:
-  url: {type: str, required: true, description: Address of Prometheus on this host.}
-  username: {type: str, required: true, description: Name to log in with.}
-  password: {type: str, required: true, description: Its password.}
-  ca_file: {type: path, required: true, description: The CA that signed its certificate.}
-  name: {type: str, required: true, description: The monitor's name in metrics.}
-  monitors: {type: int, required: true, description: How many monitors there are.}
-  log_hosts: {type: list, elements: str, required: true, description: Hosts whose logs are collected.}
-  pages: {type: list, elements: str, required: true, description: Paths of the dashboards to check.}
-  tells: {type: bool, required: true, description: Whether alert receivers are configured.}
-  heartbeat: {type: bool, required: true, description: Whether an external heartbeat URL is configured.}
-"""
+ARGUMENT_SPEC = {
+    "url": {"type": "str", "required": True},  # address of Prometheus on this host
+    "username": {"type": "str", "required": True},
+    "password": {"type": "str", "required": True, "no_log": True},
+    "ca_file": {"type": "path", "required": True},  # the CA that signed its certificate
+    "name": {"type": "str", "required": True},  # the monitor's name in metrics
+    "monitors": {"type": "int", "required": True},  # how many monitors there are
+    "log_hosts": {"type": "list", "elements": "str", "required": True},  # hosts whose logs are collected
+    "pages": {"type": "list", "elements": "str", "required": True},  # paths of the dashboards to check
+    "tells": {"type": "bool", "required": True},  # whether alert receivers are configured
+    "heartbeat": {"type": "bool", "required": True},  # whether an external heartbeat URL is configured
+}
 
 DATA = "/var/lib/prometheus"
 WINDOW = "2m"
@@ -134,15 +131,7 @@ def items(given: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def main() -> None:
-    words = {name: {"type": "str", "required": True} for name in ("url", "username", "name")}
-    lists = {name: {"type": "list", "elements": "str", "required": True} for name in ("log_hosts", "pages")}
-    switches = {name: {"type": "bool", "required": True} for name in ("tells", "heartbeat")}
-    more = {
-        "password": {"type": "str", "required": True, "no_log": True},
-        "ca_file": {"type": "path", "required": True},
-        "monitors": {"type": "int", "required": True},
-    }
-    module = AnsibleModule(argument_spec=words | lists | switches | more, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.exit_json(changed=False, items=items(module.params))
 
 

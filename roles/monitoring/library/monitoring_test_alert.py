@@ -1,6 +1,11 @@
 """An Ansible module that sends a test alert through each receiver of the running Alertmanager, by the routes that real alerts take.
 
 Alertmanager has no API for the result of a notification. Its request counters tell the result, and its journal the cause of a failure.
+Fails unless all receivers accept the alert.
+
+Returns:
+    delivered (dict): Receiver -> whether each of its integrations accepted the alert.
+    report (list): One line for each receiver.
 """
 
 import json
@@ -16,21 +21,15 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.monitoring_ask import Monitor
 from ansible.module_utils.monitoring_receivers import Receiver, integrations, redact
 
-DOCUMENTATION = """
-module: monitoring_test_alert
-short_description: Sends a test alert through each receiver, and fails unless all of them accept it
-options:
-  url: {type: str, required: true, description: Address of Alertmanager on this host.}
-  username: {type: str, required: true, description: Name to log in with.}
-  password: {type: str, required: true, description: Its password.}
-  ca_file: {type: path, required: true, description: The CA that signed its certificate.}
-  name: {type: str, required: true, description: This monitor's inventory name.}
-  receivers: {type: str, required: true, description: "The receivers, as JSON. Of a list, Ansible would mask every word in the result."}
-"""
-RETURN = """
-delivered: {type: dict, returned: always, description: Receiver -> whether each of its integrations accepted the alert.}
-report: {type: list, returned: success, description: One line for each receiver.}
-"""
+ARGUMENT_SPEC = {
+    "url": {"type": "str", "required": True},  # address of Alertmanager on this host
+    "username": {"type": "str", "required": True},
+    "password": {"type": "str", "required": True, "no_log": True},
+    "ca_file": {"type": "path", "required": True},  # the CA that signed its certificate
+    "name": {"type": "str", "required": True},  # this monitor's inventory name
+    # The receivers, as JSON. Of a list, Ansible would mask every word in the result.
+    "receivers": {"type": "str", "required": True, "no_log": True},
+}
 
 UNIT = "prometheus-alertmanager"
 JOURNAL = f"journalctl -u {UNIT} -n 50"
@@ -120,16 +119,7 @@ def send(alertmanager: Monitor, monitor: str, receivers: list[Receiver]) -> dict
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "url": {"type": "str", "required": True},
-            "username": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "ca_file": {"type": "path", "required": True},
-            "name": {"type": "str", "required": True},
-            "receivers": {"type": "str", "required": True, "no_log": True},
-        }
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
     given = module.params
     try:
         alertmanager = Monitor(given["url"], given["username"], given["password"], given["ca_file"])

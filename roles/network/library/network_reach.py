@@ -1,5 +1,12 @@
 #!/usr/bin/python
-"""Probes the SSH servers of many hosts in parallel, by the same route that Ansible uses."""
+"""Probes the SSH servers of many hosts in parallel, by the same route that Ansible uses.
+
+Changes nothing. Hosts are probed in parallel, so any number of dead ones cost one timeout.
+Addresses come from ssh's configuration. A host behind ProxyJump or ProxyCommand is probed with ssh itself.
+
+Returns:
+    answering (list): Names of those that answer.
+"""
 
 from __future__ import annotations
 
@@ -14,21 +21,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: network_reach
-short_description: Which hosts answer SSH
-description:
-  - Changes nothing. Hosts are probed in parallel, so any number of dead ones cost one timeout.
-  - Addresses come from ssh's configuration. A host behind ProxyJump or ProxyCommand is probed with ssh itself.
-options:
-  hosts: {type: dict, required: true, description: "Name of each host: its address, its port (0: as ssh has it), ssh's arguments."}
-  seconds: {type: float, default: 2, description: How long a host may take to send the first bytes.}
-  seconds_through_others: {type: float, default: 8, description: The same for hosts that are reached through another one.}
-author: Holdfast
-"""
-RETURN = """
-answering: {type: list, returned: always, description: Names of those that answer.}
-"""
+ARGUMENT_SPEC = {
+    "hosts": {"type": "dict", "required": True},  # name of each host: its address, its port (0: as ssh has it), ssh's arguments
+    "seconds": {"type": "float", "default": 2.0},  # how long a host may take to send the first bytes
+    "seconds_through_others": {"type": "float", "default": 8.0},  # the same for hosts that are reached through another one
+}
 
 #: ssh logs one of these on the server's first line, even if that is a refusal such as "Not allowed at this time".
 GREETED = (b"Remote protocol version", b"banner line")
@@ -89,12 +86,7 @@ def answers(address: str, port: int = 0, arguments: Sequence[str] = (), *, secon
 
 
 def main() -> None:
-    options = {
-        "hosts": {"type": "dict", "required": True},
-        "seconds": {"type": "float", "default": 2.0},
-        "seconds_through_others": {"type": "float", "default": 8.0},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     hosts = module.params["hosts"]
     timeouts = {name: module.params[name] for name in ("seconds", "seconds_through_others")}
 

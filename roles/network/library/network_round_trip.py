@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""Measures round trips by TCP handshakes, because security groups often drop ICMP."""
+"""Measures round trips by TCP handshakes, because security groups often drop ICMP.
+
+Read-only. A refused connection takes one round trip too, so no service has to run.
+
+Returns:
+    milliseconds (dict): By name. Silent targets are left out.
+"""
 
 import contextlib
 import socket
@@ -9,15 +15,9 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: network_round_trip
-short_description: Measure the round-trip time to other hosts
-description: Read-only. A refused connection takes one round trip too, so no service has to run.
-options:
-  targets: {type: dict, required: true, description: "Name -> [address, port]."}
-author: Holdfast
-"""
-RETURN = "milliseconds: {type: dict, returned: always, description: By name. Silent targets are left out.}"
+ARGUMENT_SPEC = {
+    "targets": {"type": "dict", "required": True},  # name -> [address, port]
+}
 
 SAMPLES, TIMEOUT_SECONDS = 5, 2
 
@@ -35,7 +35,7 @@ def round_trip_ms(target: list[Any]) -> int | None:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"targets": {"type": "dict", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     targets = module.params["targets"]
     with ThreadPoolExecutor() as pool:
         measured = dict(zip(targets, pool.map(round_trip_ms, targets.values()), strict=True))

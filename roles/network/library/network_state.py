@@ -1,25 +1,17 @@
 #!/usr/bin/python
-"""Reads a host's own addresses, its SSH host key, and how far Holdfast is installed."""
+"""Reads a host's own addresses, its SSH host key, and how far Holdfast is installed.
+
+Read-only.
+
+Returns:
+    state (dict): interfaces (IPv4 addresses, without loopback), ssh_key (Ed25519, or empty), firewalled (by role firewall), isolated
+        (by a drill), deployed (it has certificates).
+"""
 
 import re
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
-
-DOCUMENTATION = """
-module: network_state
-short_description: Read a host's addresses and deployment state
-description: Read-only.
-author: Holdfast
-"""
-RETURN = """
-state:
-  type: dict
-  returned: always
-  description: >-
-    interfaces (IPv4 addresses, without loopback), ssh_key (Ed25519, or empty), firewalled (by role firewall), isolated (by a drill),
-    deployed (it has certificates).
-"""
 
 
 def main() -> None:

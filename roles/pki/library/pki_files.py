@@ -1,4 +1,7 @@
-"""The host's side of the action pki_issue."""
+"""The host's side of the action pki_issue.
+
+Returns the services' public keys and certificates, and writes new certificates.
+"""
 
 import tempfile
 from pathlib import Path
@@ -6,27 +9,16 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
 
-DOCUMENTATION = """
-module: pki_files
-short_description: Returns the services' public keys and certificates, and writes new certificates
-options:
-  directory: {type: path, required: true, description: Has a directory for each service.}
-  stem: {type: str, required: true, description: The name of the key and certificate files without .key and .crt.}
-  services: {type: list, elements: str, required: true, description: The services. In check mode some may have no key yet.}
-  write: {type: dict, default: {}, description: New certificates by service.}
-"""
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # has a directory for each service
+    "stem": {"type": "str", "required": True},  # the name of the key and certificate files without .key and .crt
+    "services": {"type": "list", "elements": "str", "required": True},  # The services. In check mode some may have no key yet.
+    "write": {"type": "dict", "default": {}},  # new certificates by service
+}
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "directory": {"type": "path", "required": True},
-            "stem": {"type": "str", "required": True},
-            "services": {"type": "list", "elements": "str", "required": True},
-            "write": {"type": "dict", "default": {}},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given, public_keys, certificates = module.params, {}, {}
     for service in given["services"]:
         key, certificate = (Path(given["directory"], service, given["stem"] + suffix) for suffix in (".key", ".crt"))

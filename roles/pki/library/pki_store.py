@@ -1,4 +1,7 @@
-"""The distributor's side of the action pki_supply."""
+"""The distributor's side of the action pki_supply.
+
+Keeps one file of future certificates per host, and returns the identity and end of each.
+"""
 
 import contextlib
 import json
@@ -6,25 +9,15 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: pki_store
-short_description: Keeps one file of future certificates per host, and returns the identity and end of each
-options:
-  directory: {type: path, required: true, description: Where the files are.}
-  hosts: {type: list, elements: str, required: true, description: The files of all other hosts are deleted.}
-  write: {type: dict, default: {}, description: New contents by host.}
-"""
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # where the files are
+    "hosts": {"type": "list", "elements": "str", "required": True},  # the files of all other hosts are deleted
+    "write": {"type": "dict", "default": {}},  # new contents by host
+}
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "directory": {"type": "path", "required": True},
-            "hosts": {"type": "list", "elements": "str", "required": True},
-            "write": {"type": "dict", "default": {}},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given, stored = module.params, {}
     directory = Path(given["directory"])
     removed = [path for path in directory.glob("*.json") if path.stem not in given["hosts"]]

@@ -1,5 +1,14 @@
 #!/usr/bin/python
-"""Finds each node's backup in its host's repository, without writing anything there."""
+"""Finds each node's backup in its host's repository, without writing anything there.
+
+Needs only restic. A repository that cannot be read is a result, not a failure.
+
+Returns:
+    backups (list): For each node its host and name, and either problem, kind (the exception's class) and fix, or listing (a digest of
+        the snapshot IDs), uploaded (Unix time of the newest snapshot) and, with contents, newest and chosen. These two are backup sets
+        with moment and facts; chosen is the first that covers to, or null. With them comes certificate: the edges' chain from an ACME
+        server, or empty.
+"""
 
 from __future__ import annotations
 
@@ -17,27 +26,16 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.holdfast_repository import Damaged, Empty, RepositoryError, opened, seconds
 
-DOCUMENTATION = """
-module: recovery_survey
-short_description: Reads and checks the backups from which a deployment can be recovered
-description: Needs only restic. A repository that cannot be read is a result, not a failure.
-options:
-  access: {type: dict, required: true, description: "The repository's address and credentials, as the lookup recovery_kit gives them."}
-  nodes: {type: list, elements: dict, required: true, description: "The nodes of both regions, each with name and host."}
-  to: {type: str, default: newest, description: "A time such as 2026-05-01T10:14:59Z, or newest."}
-  contents: {type: bool, default: true, description: "Whether to read the backups, or only list them."}
-  earlier: {type: list, elements: dict, default: [], description: "An earlier result, which is reused where the snapshots are the same."}
-author: Holdfast
-"""
-RETURN = """
-backups:
-  type: list
-  returned: success
-  description: >-
-    For each node its host and name, and either problem, kind (the exception's class) and fix, or listing (a digest of the snapshot IDs),
-    uploaded (Unix time of the newest snapshot) and, with contents, newest and chosen. These two are backup sets with moment and facts;
-    chosen is the first that covers to, or null. With them comes certificate: the edges' chain from an ACME server, or empty.
-"""
+PLAIN_ACCESS = {name: {"type": "str", "no_log": False} for name in ("repository", "host_keys", "ca")}
+SECRET_ACCESS = {name: {"type": "str", "no_log": True} for name in ("repository_password", "s3_key_id", "s3_secret_key", "ssh_key")}
+ARGUMENT_SPEC = {
+    # The repository's address and credentials, as the lookup recovery_kit gives them.
+    "access": {"type": "dict", "required": True, "options": PLAIN_ACCESS | SECRET_ACCESS},
+    "nodes": {"type": "list", "elements": "dict", "required": True},  # the nodes of both regions, each with name and host
+    "to": {"type": "str", "default": "newest"},  # a time such as 2026-05-01T10:14:59Z, or newest
+    "contents": {"type": "bool", "default": True},  # whether to read the backups, or only list them
+    "earlier": {"type": "list", "elements": "dict", "default": []},  # an earlier result, which is reused where the snapshots are the same
+}
 
 #: Snapshots up to this size are verified now. Larger ones are verified during the restore, because a second download would delay the
 #: recovery.
@@ -130,18 +128,7 @@ def survey(access: Mapping[str, str], nodes: Sequence[Record], to: str, contents
 
 
 def main() -> None:
-    plain = {name: {"type": "str", "no_log": False} for name in ("repository", "host_keys", "ca")}
-    secret = {name: {"type": "str", "no_log": True} for name in ("repository_password", "s3_key_id", "s3_secret_key", "ssh_key")}
-    module = AnsibleModule(
-        argument_spec={
-            "access": {"type": "dict", "required": True, "options": plain | secret},
-            "nodes": {"type": "list", "elements": "dict", "required": True},
-            "to": {"type": "str", "default": "newest"},
-            "contents": {"type": "bool", "default": True},
-            "earlier": {"type": "list", "elements": "dict", "default": []},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given = module.params
     access = {name: value for name, value in given["access"].items() if value is not None}
     module.exit_json(changed=False, backups=survey(access, given["nodes"], given["to"], given["contents"], given["earlier"]))

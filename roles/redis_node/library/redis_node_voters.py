@@ -1,5 +1,14 @@
 #!/usr/bin/python
-"""Checks that a node can be restarted: the other nodes' guards must show a majority of confirmed voters."""
+"""Checks that a node can be restarted: the other nodes' guards must show a majority of confirmed voters.
+
+A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has been confirmed
+since its last start. Confirmation takes a few seconds after a restart, so the module waits.
+Where there is no quorum anyway (new nodes, a fenced region), a restart costs nothing and the others only have to be reachable.
+Read-only. All nodes are queried in parallel from the container of the node to be restarted.
+
+Returns:
+    voting (list): The other nodes that vote; empty if there is no quorum anyway.
+"""
 
 from __future__ import annotations
 
@@ -12,26 +21,14 @@ from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: redis_node_voters
-short_description: Wait until the other nodes have quorum without this one, or fail
-description:
-  - A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has been
-    confirmed since its last start. Confirmation takes a few seconds after a restart, so the module waits.
-  - Where there is no quorum anyway (new nodes, a fenced region), a restart costs nothing and the others only have to be reachable.
-  - Read-only. All nodes are queried in parallel from the container of the node to be restarted.
-options:
-  node: {type: str, required: true, description: The node to be restarted.}
-  others: {type: list, elements: dict, required: true, description: "The region's other nodes: name, address, port."}
-  confirmed: {type: bool, required: true, description: Whether restarted nodes need confirmation (true with two regions).}
-  seconds: {type: float, default: 30, description: How long to wait.}
-  voting_states: {type: list, elements: str, description: Set by the action plugin.}
-  majority: {type: int, description: Set by the action plugin.}
-author: Holdfast
-"""
-RETURN = """
-voting: {type: list, returned: success, description: The other nodes that vote; empty if there is no quorum anyway.}
-"""
+ARGUMENT_SPEC = {
+    "node": {"type": "str", "required": True},  # the node to be restarted
+    "others": {"type": "list", "elements": "dict", "required": True},  # the region's other nodes: name, address, port
+    "confirmed": {"type": "bool", "required": True},  # whether restarted nodes need confirmation (true with two regions)
+    "seconds": {"type": "float", "default": 30.0},  # how long to wait
+    "voting_states": {"type": "list", "elements": "str"},  # set by the action plugin
+    "majority": {"type": "int"},  # set by the action plugin
+}
 
 READ_GUARD = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'confirmed')
@@ -125,17 +122,7 @@ def read_guards(node: str, others: list[dict[str, str]]) -> dict[str, Said | Non
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "node": {"type": "str", "required": True},
-            "others": {"type": "list", "elements": "dict", "required": True},
-            "confirmed": {"type": "bool", "required": True},
-            "seconds": {"type": "float", "default": 30.0},
-            "voting_states": {"type": "list", "elements": "str"},
-            "majority": {"type": "int"},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     p = module.params
     rule = p["confirmed"], p["voting_states"], p["majority"]
     end = time.monotonic() + p["seconds"]

@@ -1,5 +1,12 @@
 #!/usr/bin/python
-"""Checks that a runbook can act on this host."""
+"""Checks that a runbook can act on this host: Docker works, and the configuration can be written.
+
+Changes nothing, and does not fail.
+
+Returns:
+    problem (str): The cause and the fix; empty if there is none.
+    running (list): The names of the running containers.
+"""
 
 from __future__ import annotations
 
@@ -9,19 +16,10 @@ import tempfile
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: region_host
-short_description: Checks that Docker works and that the host's configuration can be written
-description: Changes nothing, and does not fail.
-options:
-  directory: {type: path, required: true, description: Where runbooks write the lock and the nodes' roles.}
-  timeout_seconds: {type: float, required: true, description: How long Docker may take.}
-author: Holdfast
-"""
-RETURN = """
-problem: {type: str, returned: always, description: The cause and the fix; empty if there is none.}
-running: {type: list, returned: always, description: The names of the running containers.}
-"""
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # where runbooks write the lock and the nodes' roles
+    "timeout_seconds": {"type": "float", "required": True},  # how long Docker may take
+}
 
 
 def check(directory: str, timeout_seconds: float) -> tuple[str, list[str]]:
@@ -39,8 +37,7 @@ def check(directory: str, timeout_seconds: float) -> tuple[str, list[str]]:
 
 
 def main() -> None:
-    options = {"directory": {"type": "path", "required": True}, "timeout_seconds": {"type": "float", "required": True}}
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     problem, running = check(**module.params)
     module.exit_json(changed=False, problem=problem, running=running)
 

@@ -1,5 +1,16 @@
 #!/usr/bin/python
-"""Reads the deployed region and quorum membership from a host's nodes and app settings."""
+"""Reads the deployed region and quorum membership from a host's nodes and app settings.
+
+The nodes' guards are authoritative. The app settings cover older releases, whose guards lack the membership.
+Changes nothing, and finds nothing on a host where nothing was deployed yet.
+
+Returns:
+    region (str): The region that the service was started for; empty where there is none.
+    nodes (list): The region's nodes that it was started with.
+    peers (list): Those of the other region.
+    changing (bool): Whether a change of zones was begun and not ended.
+    guards (dict): What each of the region's nodes that run here has in its guard.
+"""
 
 from __future__ import annotations
 
@@ -11,23 +22,9 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: region_recorded
-short_description: Reads what a host's running nodes and its service know of the regions
-description:
-  - The nodes' guards are authoritative. The app settings cover older releases, whose guards lack the membership.
-  - Changes nothing, and finds nothing on a host where nothing was deployed yet.
-options:
-  compose_file: {type: path, default: /opt/holdfast/app.yaml, description: The service's Compose file; asked where its container is gone.}
-author: Holdfast
-"""
-RETURN = """
-region: {type: str, returned: success, description: "The region that the service was started for; empty where there is none."}
-nodes: {type: list, returned: success, description: The region's nodes that it was started with.}
-peers: {type: list, returned: success, description: Those of the other region.}
-changing: {type: bool, returned: success, description: Whether a change of zones was begun and not ended.}
-guards: {type: dict, returned: success, description: What each of the region's nodes that run here has in its guard.}
-"""
+ARGUMENT_SPEC = {
+    "compose_file": {"type": "path", "default": "/opt/holdfast/app.yaml"},  # the service's Compose file; asked where its container is gone
+}
 
 #: The marker of an unfinished zone change, written by role membership.
 CHANGING = Path("/etc/holdfast/changing.json")
@@ -83,7 +80,7 @@ def names(listed: str) -> list[str]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"compose_file": {"type": "path", "default": "/opt/holdfast/app.yaml"}}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     values = settings(module.params["compose_file"])
     nodes, peers = names(values.get("NODES", "")), names(values.get("PEER_NODES", ""))
     containers = said("docker", "ps", "--format", "{{.Names}}").split() if nodes else []

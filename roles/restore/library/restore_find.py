@@ -1,5 +1,13 @@
 #!/usr/bin/python
-"""Selects the backup to restore for each node, and checks that it can be restored. Takes a fresh backup if none is recent enough."""
+"""Selects the backup to restore for each node, and checks that it can be restored.
+
+Changes nothing on the node. Takes a fresh backup if the target time is after the newest one; in check mode it only reports that. Of a
+backup in the repository only the list of its files is read, into a directory that is removed again.
+
+Returns:
+    found (list): For each node: node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch,
+        needed_bytes, free_bytes, fresh_backup, and files (patterns below the store that match what this restore reads).
+"""
 
 from __future__ import annotations
 
@@ -20,34 +28,18 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: restore_find
-short_description: Finds a node's backup for a point in time, on its host or in the repository
-description: >-
-  Changes nothing on the node. Takes a fresh backup if the target time is after the newest one; in check mode it only reports that.
-  Of a backup in the repository only the list of its files is read, into a directory that is removed again.
-options:
-  nodes: {type: list, elements: str, required: true, description: Names of the nodes.}
-  to: {type: str, required: true, description: "A time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."}
-  source: {type: str, choices: [host, repository], required: true, description: Where to look first.}
-  data: {type: path, required: true, description: Directory with the nodes' data directories.}
-  store: {type: path, required: true, description: Directory with the nodes' backups.}
-  place: {type: path, required: true, description: Where the restored files will be made.}
-  records: {type: path, default: /etc/holdfast/redis, description: Where the hosts' records of their nodes are.}
-  container: {type: list, elements: str, required: true, description: Options of the container that runs holdfast.}
-  image: {type: str, required: true, description: The service's image.}
-  restic: {type: list, elements: str, required: true, description: How restic is called.}
-author: Holdfast
-"""
-RETURN = """
-found:
-  type: list
-  returned: success
-  description: >-
-    For each node:
-    node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch, needed_bytes, free_bytes, fresh_backup,
-    and files (patterns below the store that match what this restore reads).
-"""
+ARGUMENT_SPEC = {
+    "nodes": {"type": "list", "elements": "str", "required": True},  # names of the nodes
+    "to": {"type": "str", "required": True},  # a time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node
+    "source": {"type": "str", "choices": ["host", "repository"], "required": True},  # where to look first
+    "data": {"type": "path", "required": True},  # directory with the nodes' data directories
+    "store": {"type": "path", "required": True},  # directory with the nodes' backups
+    "place": {"type": "path", "required": True},  # where the restored files will be made
+    "records": {"type": "path", "default": "/etc/holdfast/redis"},  # where the hosts' records of their nodes are
+    "container": {"type": "list", "elements": "str", "required": True},  # options of the container that runs holdfast
+    "image": {"type": "str", "required": True},  # the service's image
+    "restic": {"type": "list", "elements": "str", "required": True},  # how restic is called
+}
 
 OWNER = 10002
 #: The same disk space margin as in `holdfast backup restore`.
@@ -266,12 +258,7 @@ def scratch() -> Iterator[Path]:
 
 
 def main() -> None:
-    texts = {name: {"type": "str", "required": True} for name in ("to", "image")}
-    paths = {name: {"type": "path", "required": True} for name in ("data", "store", "place")}
-    lists = {name: {"type": "list", "elements": "str", "required": True} for name in ("nodes", "container", "restic")}
-    source = {"source": {"type": "str", "choices": ["host", "repository"], "required": True}}
-    records = {"records": {"type": "path", "default": "/etc/holdfast/redis"}}
-    module = AnsibleModule(argument_spec={**texts, **paths, **lists, **source, **records}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     with ThreadPoolExecutor(max_workers=3) as pool:  # most of the time goes into round trips to the repository
         searches = {node: pool.submit(Find(module.params | {"node": node}, module.check_mode).search) for node in module.params["nodes"]}
     if refusals := [f"{node}: {search.exception()}" for node, search in searches.items() if isinstance(search.exception(), Refused)]:

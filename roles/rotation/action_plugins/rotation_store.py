@@ -1,4 +1,17 @@
-"""Stores the secrets and the progress of a rotation. An action plugin, because only Ansible's own process has a prompted password."""
+"""Stores the secrets and the progress of a rotation. An action plugin, because only Ansible's own process has a prompted password.
+
+The store is an encrypted vault file or a directory with one file per secret. It is updated before any host, so an interrupted run
+resumes with the same values.
+
+Returns:
+    stage (str): accept, use or drop; empty when no rotation is under way.
+    reached (bool): Whether all hosts have reached it.
+    steps (list, for read): The stages to go through for the wanted one.
+    wrong (str, for read): Why the requested stage is not allowed, and the fix; otherwise empty.
+    given (dict): The variables of all hosts at this stage.
+    retired (dict): The old values by variable and the old tokens; to be tried later.
+    tokens (dict): The new tokens by client.
+"""
 
 from __future__ import annotations
 
@@ -18,52 +31,23 @@ from holdfast_ops.vault import explain, keys
 from holdfast_ops.vault.file import Vault
 from holdfast_ops.vault.rotation import STAGES, Directory, VaultStore, act
 
-DOCUMENTATION = """
-module: rotation_store
-short_description: Advance secrets to the next stage of their rotation
-description:
-  - The store is an encrypted vault file or a directory with one file per secret. It is updated before any host, so an
-    interrupted run resumes with the same values.
-options:
-  path: {type: path, required: true, description: The vault file, or the directory.}
-  names: {type: dict, required: true, description: Each variable's name in the store (a vault variable or a file name).}
-  state:
-    type: str
-    choices: [read, accept, use, drop, reached, over]
-    required: true
-    description: Read the state, advance to a stage, mark it complete (reached), or delete the old values (over).
-  wanted: {type: str, default: "", description: "For C(read): the requested stage."}
-  kinds: {type: list, elements: str, default: [], description: "For a new rotation: redis, secret_key, tokens, registry."}
-  tokens_directory: {type: path, required: true, description: Where new client tokens are written for distribution.}
-  password_file: {type: path, default: "", description: A password file to try in addition to the passwords of the run.}
-author: Holdfast
-"""
-RETURN = """
-stage: {type: str, returned: always, description: "accept, use or drop; empty when no rotation is under way."}
-reached: {type: bool, returned: always, description: Whether all hosts have reached it.}
-steps: {type: list, returned: read, description: The stages to go through for the wanted one.}
-wrong: {type: str, returned: read, description: "Why the requested stage is not allowed, and the fix; otherwise empty."}
-given: {type: dict, returned: always, description: The variables of all hosts at this stage.}
-retired: {type: dict, returned: always, description: The old values by variable and the old tokens; to be tried later.}
-tokens: {type: dict, returned: always, description: The new tokens by client.}
-"""
+ARGUMENT_SPEC = {
+    "path": {"type": "path", "required": True},  # the vault file, or the directory
+    "names": {"type": "dict", "required": True},  # each variable's name in the store (a vault variable or a file name)
+    # Read the state, advance to a stage, mark it complete (reached), or delete the old values (over).
+    "state": {"choices": ["read", *STAGES, "reached", "over"], "required": True},
+    "wanted": {"default": ""},  # for `read`: the requested stage
+    "kinds": {"type": "list", "elements": "str", "default": []},  # for a new rotation: redis, secret_key, tokens, registry
+    "tokens_directory": {"type": "path", "required": True},  # where new client tokens are written for distribution
+    "password_file": {"type": "path", "default": ""},  # a password file to try in addition to the passwords of the run
+}
 
 
 class ActionModule(ActionBase):
     _requires_connection = False
 
     def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        _, validated = self.validate_argument_spec(
-            {
-                "path": {"type": "path", "required": True},
-                "names": {"type": "dict", "required": True},
-                "state": {"choices": ["read", *STAGES, "reached", "over"], "required": True},
-                "wanted": {"default": ""},
-                "kinds": {"type": "list", "elements": "str", "default": []},
-                "tokens_directory": {"type": "path", "required": True},
-                "password_file": {"type": "path", "default": ""},
-            }
-        )
+        _, validated = self.validate_argument_spec(ARGUMENT_SPEC)
         given = json.loads(json.dumps(validated))  # PyYAML cannot write Ansible's tagged strings
         path = Path(given["path"])
         store: VaultStore | Directory

@@ -1,5 +1,18 @@
 #!/usr/bin/python
-"""Reads a host's deployment state from its files: whether it is deployed, which nodes it has run, and its region's node addresses."""
+"""Reads a host's deployment state from its files: whether it is deployed, which nodes it has run, and its region's node addresses.
+
+Read-only. All results are empty on a new host.
+
+Returns:
+    deployed (bool): Whether anything of Holdfast was installed.
+    work (str): What the mark says; empty without one.
+    restart (str): Why the host needs a reboot; otherwise empty.
+    control (bool): Whether it is the control machine.
+    recorded (list): The nodes that have had data on this host.
+    region (str): The region that its service is for; empty where there is none.
+    nodes (dict): Where its service looks for each of the region's nodes, as address:port.
+    access (dict): By node, the SSH host (ssh) and public_address, if they are not its address.
+"""
 
 from __future__ import annotations
 
@@ -11,26 +24,11 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.upkeep_reboot import restart, text_of
 
-DOCUMENTATION = """
-module: upkeep_look
-short_description: Read a host's deployment state
-description: Read-only. All results are empty on a new host.
-options:
-  mark: {type: path, required: true, description: "Marker file for maintenance in progress: replace or update."}
-  control: {type: str, default: "", description: The identity of the control machine.}
-  top: {type: path, default: /, description: Root of the host's file system.}
-author: Holdfast
-"""
-RETURN = """
-deployed: {type: bool, returned: success, description: Whether anything of Holdfast was installed.}
-work: {type: str, returned: success, description: "What the mark says; empty without one."}
-restart: {type: str, returned: success, description: Why the host needs a reboot; otherwise empty.}
-control: {type: bool, returned: success, description: Whether it is the control machine.}
-recorded: {type: list, returned: success, description: The nodes that have had data on this host.}
-region: {type: str, returned: success, description: "The region that its service is for; empty where there is none."}
-nodes: {type: dict, returned: success, description: "Where its service looks for each of the region's nodes, as address:port."}
-access: {type: dict, returned: success, description: "By node, the SSH host (ssh) and public_address, if they are not its address."}
-"""
+ARGUMENT_SPEC = {
+    "mark": {"type": "path", "required": True},  # marker file for maintenance in progress: replace or update
+    "control": {"type": "str", "default": ""},  # the identity of the control machine
+    "top": {"type": "path", "default": "/"},  # root of the host's file system
+}
 
 
 def setting(text: str, name: str) -> str:
@@ -55,12 +53,7 @@ def look(top: Path, mark: str, control: str = "") -> dict[str, object]:
 
 
 def main() -> None:
-    options = {
-        "mark": {"type": "path", "required": True},
-        "control": {"type": "str", "default": ""},
-        "top": {"type": "path", "default": "/"},
-    }
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.exit_json(changed=False, **look(Path(module.params["top"]), module.params["mark"], module.params["control"]))
 
 

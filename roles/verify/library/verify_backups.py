@@ -7,14 +7,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: verify_backups
-short_description: Checklist items for backups and restore drills
-options:
-  directory: {type: path, required: true, description: Directory of node_exporter's textfile collector.}
-  nodes: {type: list, elements: str, required: true, description: Names of the host's nodes that must be backed up.}
-  proves: {type: bool, required: true, description: Whether restore drills run on this host.}
-"""
+ARGUMENT_SPEC = {
+    "directory": {"type": "path", "required": True},  # directory of node_exporter's textfile collector
+    "nodes": {"type": "list", "elements": "str", "required": True},  # names of the host's nodes that must be backed up
+    "proves": {"type": "bool", "required": True},  # whether restore drills run on this host
+}
 
 SAMPLE = re.compile(r"^(\w+)\{([^}]*)\} (\S+)$", re.M)
 BACKUP, RESTORE = "holdfast_backup_last_success_timestamp_seconds", "holdfast_backup_verified_restore_last_success_timestamp_seconds"
@@ -75,14 +72,7 @@ def restores(metrics: dict[str, dict[str, float]], now: float) -> dict[str, Any]
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "directory": {"type": "path", "required": True},
-            "nodes": {"type": "list", "elements": "str", "required": True},
-            "proves": {"type": "bool", "required": True},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     metrics, now = samples(Path(module.params["directory"])), time.time()
     items = [backups(metrics, module.params["nodes"], now)] if module.params["nodes"] else []
     module.exit_json(changed=False, items=[*items, *([restores(metrics, now)] if module.params["proves"] else [])])

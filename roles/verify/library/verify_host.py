@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""The checklist's local checks: containers, secrets, nodes, settings and the operating system."""
+"""The checklist's local checks: containers, secrets, nodes, settings and the operating system.
+
+Read-only except for one audit log line. A check that cannot run fails, with the reason as evidence.
+
+Returns:
+    items (list): Dictionaries with section, item, passed and evidence.
+"""
 
 from __future__ import annotations
 
@@ -17,18 +23,10 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: verify_host
-short_description: Checklist items that are checked on the host itself
-description: Read-only except for one audit log line. A check that cannot run fails, with the reason as evidence.
-options:
-  keeps_time: {type: bool, required: true, description: Whether the host sets its own clock.}
-  owns_kernel: {type: bool, required: true, description: Whether the host has a kernel of its own.}
-author: Holdfast
-"""
-RETURN = """
-items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
-"""
+ARGUMENT_SPEC = {
+    "keeps_time": {"type": "bool", "required": True},  # whether the host sets its own clock
+    "owns_kernel": {"type": "bool", "required": True},  # whether the host has a kernel of its own
+}
 
 SECRETS = ("/etc/holdfast/app/secrets/*", "/etc/holdfast/redis/*/secrets/*")
 PLACEHOLDER = re.compile(r"change.?me|placeholder|example|^secret|^password", re.IGNORECASE)
@@ -364,10 +362,9 @@ def run(host: Host) -> list[dict[str, Any]]:
 
 
 def main() -> None:
-    flags = ("keeps_time", "owns_kernel")
-    module = AnsibleModule(argument_spec={name: {"type": "bool", "required": True} for name in flags}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     try:
-        host = Host(*(module.params[name] for name in flags))
+        host = Host(module.params["keeps_time"], module.params["owns_kernel"])
     except (Unknown, ValueError) as error:
         module.fail_json(msg=f"Cannot inspect the host's containers: {error}")
         return

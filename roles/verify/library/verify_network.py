@@ -1,5 +1,11 @@
 #!/usr/bin/python
-"""The checklist's remote checks, run from another host: open TCP ports, TLS settings and authentication."""
+"""The checklist's remote checks, run from another host: open TCP ports, TLS settings and authentication.
+
+Read-only. Scans every TCP port once, and retries declared ports before reporting them closed.
+
+Returns:
+    items (list): Dictionaries with section, item, passed and evidence.
+"""
 
 from __future__ import annotations
 
@@ -19,25 +25,17 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-DOCUMENTATION = """
-module: verify_network
-short_description: Checklist items that are checked from another host
-description: Read-only. Scans every TCP port once, and retries declared ports before reporting them closed.
-options:
-  address: {type: str, required: true, description: The host to check.}
-  source: {type: str, default: "", description: "This host's address as the other one sees it, if there is NAT between them."}
-  openings: {type: list, elements: dict, required: true, description: "Its firewall's openings: name, ports, from."}
-  admin_networks: {type: list, elements: str, required: true, description: Networks that may connect over SSH.}
-  ssh_port: {type: int, required: true, description: Its SSH port.}
-  edge_ports: {type: list, elements: int, required: true, description: Ports of its edge; empty where it has none.}
-  registry_port: {type: int, required: true, description: Port of its image registry; 0 where it has none.}
-  server_name: {type: str, required: true, description: Name in the edge's certificate.}
-  ca_file: {type: str, required: true, description: Path of the CA certificate on the scanning host.}
-author: Holdfast
-"""
-RETURN = """
-items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
-"""
+ARGUMENT_SPEC = {
+    "address": {"type": "str", "required": True},  # the host to check
+    "source": {"type": "str", "default": ""},  # this host's address as the other one sees it, if there is NAT between them
+    "openings": {"type": "list", "elements": "dict", "required": True},  # its firewall's openings: name, ports, from
+    "admin_networks": {"type": "list", "elements": "str", "required": True},  # networks that may connect over SSH
+    "ssh_port": {"type": "int", "required": True},
+    "edge_ports": {"type": "list", "elements": "int", "required": True},  # ports of its edge; empty where it has none
+    "registry_port": {"type": "int", "required": True},  # port of its image registry; 0 where it has none
+    "server_name": {"type": "str", "required": True},  # name in the edge's certificate
+    "ca_file": {"type": "str", "required": True},  # path of the CA certificate on the scanning host
+}
 
 ANSWER_SEC = 0.6
 SCAN_BATCH = 6000
@@ -200,16 +198,7 @@ def edge_health(given: dict[str, Any]) -> tuple[bool, str]:
 
 
 def main() -> None:
-    kinds = {"address": "str", "ssh_port": "int", "registry_port": "int", "server_name": "str", "ca_file": "str"}
-    lists = {"openings": "dict", "admin_networks": "str", "edge_ports": "int"}
-    module = AnsibleModule(
-        argument_spec={
-            "source": {"type": "str", "default": ""},
-            **{name: {"type": kind, "required": True} for name, kind in kinds.items()},
-            **{name: {"type": "list", "elements": kind, "required": True} for name, kind in lists.items()},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     checks = [("Security", "Open ports are the declared ones", exposure)]
     if module.params["edge_ports"]:
         checks += [
