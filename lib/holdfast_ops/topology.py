@@ -1,7 +1,5 @@
 """Derives nodes, edges, monitors and endpoints from the inventory's groups and host variables, for the lookup `topology`."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from functools import cache, cached_property

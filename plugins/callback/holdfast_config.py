@@ -3,8 +3,6 @@
 Ansible always loads the directory callback_plugins next to a playbook, so this runs whatever the configuration says.
 """
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: holdfast_config
 type: notification

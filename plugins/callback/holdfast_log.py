@@ -1,7 +1,5 @@
 """Sends Ansible's usual output to the file named by HOLDFAST_LOG, which leaves the terminal to holdfast_evidence's progress lines."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: holdfast_log
 type: stdout

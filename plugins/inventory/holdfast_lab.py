@@ -1,7 +1,5 @@
 """Makes inventories/lab an alias of the inventory that bin/lab generates. The logic is in lib/holdfast_ops/lab/inventory.py."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: holdfast_lab
 short_description: Loads the lab's inventory from its state directory

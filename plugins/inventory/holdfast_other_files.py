@@ -1,7 +1,5 @@
 """Stops Ansible from parsing non-inventory files as inventories. The rules are in lib/holdfast_ops/inventory/inventory_files.py."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: holdfast_other_files
 short_description: Skips the files in an inventory directory that are not inventory sources

@@ -1,7 +1,5 @@
 """Describes the inventory's checkout, and compares it with the one that was deployed. The logic is in lib/holdfast_ops/checkout.py."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: checkout
 short_description: Describes an inventory's Git checkout, or says why it is stale

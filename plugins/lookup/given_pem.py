@@ -3,8 +3,6 @@
 Only the requested part is returned, so a key stored with a certificate never leaks to a host or the output along with it.
 """
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: given_pem
 short_description: Extracts certificates or a key from a file on the control machine

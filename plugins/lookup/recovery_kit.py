@@ -1,7 +1,5 @@
 """Provides what is needed to recover from a total loss: the backup repository's credentials and an encrypted inventory archive."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: recovery_kit
 short_description: Provides the recovery kit and the inventory's backup

@@ -1,7 +1,5 @@
 """Provides a secret from the vault as a file, for programs that do not take secrets on the command line."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: secret_file
 short_description: Keeps a private copy of a secret in a file on the control machine

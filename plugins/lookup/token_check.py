@@ -1,7 +1,5 @@
 """Checks that a deployment brings back no revoked token. The logic is in lib/holdfast_ops/vault."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: token_check
 short_description: Says why the inventory's tokens must not be deployed

@@ -4,8 +4,6 @@ playbooks/group_vars calls this lookup for defaults only, so a variable that an 
 plugin because only a lookup sees the variables of other hosts with Ansible's own precedence and templating.
 """
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: topology
 short_description: Derives nodes, edges, monitors and endpoints from the inventory

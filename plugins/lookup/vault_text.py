@@ -1,7 +1,5 @@
 """Reads a vault file for playbooks/secrets.yml. The logic is in lib/holdfast_ops/vault."""
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: vault_text
 short_description: Reads a vault file so that secrets can be appended to it

@@ -5,8 +5,6 @@ entry that inherits `ansible_connection: ssh`, would run the tasks that handle t
 another machine. Host variables from a vars plugin take precedence over the inventory.
 """
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: control_machine
 short_description: Runs tasks for localhost on the control machine, as the user and with the Python of ansible-playbook

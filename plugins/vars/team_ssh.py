@@ -3,8 +3,6 @@
 This is a vars plugin, and not part of playbooks/group_vars, so that ad hoc commands such as the one that releases a lock get them too.
 """
 
-from __future__ import annotations
-
 DOCUMENTATION = """
 name: team_ssh
 short_description: Trusts the inventory's known_hosts file, and applies HOLDFAST_SSH_KEY

@@ -1,7 +1,5 @@
 """The SSH public keys in an inventory: the operators' directory, and the known_hosts file."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The filter `upkeep_replacement`: plans the replacement of a host, or refuses it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Node = dict[str, Any]

@@ -1,7 +1,5 @@
 """The filter `ssh_networks`: converts networks to the form that sshd accepts."""
 
-from __future__ import annotations
-
 import ipaddress
 
 

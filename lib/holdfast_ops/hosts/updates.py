@@ -1,7 +1,5 @@
 """The filter `upkeep_chosen`: selects the hosts to update."""
 
-from __future__ import annotations
-
 from typing import Any
 
 #: How many package names the plan shows per host.

@@ -1,7 +1,5 @@
 """Signs the services' certificates with the private CA, for the action plugins of role pki. Times are Unix seconds."""
 
-from __future__ import annotations
-
 import hashlib
 import ipaddress
 import json

@@ -1,7 +1,5 @@
 """Rejects inventory edits that would change the quorum membership, or the region that a host's data belongs to."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

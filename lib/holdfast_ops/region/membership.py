@@ -1,7 +1,5 @@
 """Plans which nodes join and leave, by comparing the inventory with the hosts' deployed configuration."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from holdfast.nodes.status import majority

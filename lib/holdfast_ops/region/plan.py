@@ -1,7 +1,5 @@
 """The service's failover planner as filters. It runs from this checkout, because the hosts may have an older release."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from holdfast.region.plan import has_quorum, region_plan, region_serves

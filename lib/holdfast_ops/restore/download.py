@@ -1,7 +1,5 @@
 """Which backups in the repository are too old for a restore to a point in time, and what to download."""
 
-from __future__ import annotations
-
 import contextlib
 import shlex
 import time

@@ -1,7 +1,5 @@
 """Filters that plan a region restore: which run to resume, which epochs to use, and which writes it would undo."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The filter `app_version`: recovers the role's variables from its Compose file, including files of earlier releases."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The filter `data_format_of`: which data format a deployment has."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

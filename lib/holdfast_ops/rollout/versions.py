@@ -11,8 +11,6 @@
 A host's state (see versions_here) has ``images`` (all in use, by name), ``settings``, ``version``, and ``containers`` (name -> version).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -3,8 +3,6 @@
 Each filter returns what it does not recognize unchanged, so that the refusal can quote it.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -4,8 +4,6 @@ Free text stays literal, common spellings become the one that the runbooks test 
 refused. Everything else given with -e is left as it is, templates included.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 import shlex

@@ -4,8 +4,6 @@ Nobody is there to answer a second prompt, and a pipe can be read only once. So 
 pipes: a secret is never added to a command line, the environment or a file.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import subprocess

@@ -3,8 +3,6 @@
 No play runs after one that failed, so each of these is a new Ansible process with the operator's inventory and variables.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

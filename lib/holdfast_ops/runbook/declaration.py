@@ -1,7 +1,5 @@
 """The arguments that a runbook declares in its first play, and the help text that follows from them."""
 
-from __future__ import annotations
-
 import dataclasses
 import textwrap
 from collections.abc import Mapping, Sequence

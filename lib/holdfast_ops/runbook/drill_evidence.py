@@ -3,8 +3,6 @@
 The run is already over, so failures are warnings, never exceptions.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -4,8 +4,6 @@ Ansible does not guarantee this. After hosts fail, it still starts the next play
 also counts an unreachable host twice, and then fails to notice that no host is left.
 """
 
-from __future__ import annotations
-
 import re
 
 from ansible_patches.runbook_gate import Decision, Outcome

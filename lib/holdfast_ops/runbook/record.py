@@ -1,7 +1,5 @@
 """The contents of record.json: timed phases, and arguments without secrets."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import re

@@ -6,8 +6,6 @@ workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phas
 A run that stops before phase 5 Switch is rolled back.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import datetime

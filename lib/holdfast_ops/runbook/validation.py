@@ -3,8 +3,6 @@
 This is a filter for the runbook's first task, because a value may be a template or come from the inventory.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

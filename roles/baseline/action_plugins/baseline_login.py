@@ -8,8 +8,6 @@ Argument `removed`: {fingerprint: operator} of keys that the login must not depe
 Returns `user`, `known_as` (the host's name in known_hosts), and `uses_su`: whether privilege escalation depends on root's password.
 """
 
-from __future__ import annotations
-
 import getpass
 import os
 import runpy

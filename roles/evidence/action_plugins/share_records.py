@@ -5,8 +5,6 @@ Nothing else in a run's directory leaves the control machine: exports and logs c
 Arguments: `local`, the evidence directory, and `directory`, its copy on the monitor. Check mode only downloads.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import runpy

@@ -3,8 +3,6 @@
 Returns `request` and `ends`, from which pki_supply signs the certificates that follow.
 """
 
-from __future__ import annotations
-
 import runpy
 import time
 from pathlib import Path

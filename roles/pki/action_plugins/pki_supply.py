@@ -3,8 +3,6 @@
 `issued` has the results of pki_issue. A host without one is down or outside --limit, and keeps its supply.
 """
 
-from __future__ import annotations
-
 import runpy
 import time
 from pathlib import Path

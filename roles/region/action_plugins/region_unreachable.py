@@ -1,7 +1,5 @@
 """Marks the host as unreachable without connecting, so that Ansible leaves it out of this play and all later ones."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure

@@ -13,8 +13,6 @@ Returns:
     tokens (dict): The new tokens by client.
 """
 
-from __future__ import annotations
-
 import json
 import runpy
 from pathlib import Path
