@@ -1,6 +1,7 @@
 """The phase gate: no phase starts after a failure on any host. Real runbooks, with the stubs of runbook_stage.py."""
 
 import pytest
+from holdfast_ops.runbook import validation
 from loaded_ansible import playbook
 from runbook_stage import ROLE_FACTS, ROOT, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
 
@@ -71,7 +72,18 @@ def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
         assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in result.output, result.output
 
 
-@pytest.mark.parametrize("runbook", sorted(INVALID_ARGUMENTS))
+@pytest.mark.parametrize(("runbook", "invalid"), INVALID_ARGUMENTS.items())
+def test_the_declaration_rejects_missing_or_invalid_arguments(runbook, invalid):
+    declared = plays(runbook)[0]["vars"]["runbook_arguments"]
+    groups = {"zones": ["a1", "b1", "d1"], "region_east": ["a1", "b1"], "region_west": ["d1"]}
+    for given in ({}, dict.fromkeys(invalid, ""), invalid):
+        errors = " ".join(validation.errors(declared, given, groups))
+        assert all(f"-e {argument}=" in errors for argument in invalid), errors
+
+
+@pytest.mark.parametrize(
+    "runbook", [pytest.param(name, marks=[] if name in ("dr_failover", "restore_key") else pytest.mark.long) for name in INVALID_ARGUMENTS]
+)
 def test_missing_or_invalid_arguments_are_explained_before_any_change(stage, runbook):
     needed = INVALID_ARGUMENTS[runbook]
     for refused in stage.runs(runbook, [{"without": tuple(needed)}, dict.fromkeys(needed, ""), needed]):
