@@ -8,12 +8,11 @@ import subprocess
 import sys
 import time
 
-import jinja2
 import pytest
 import requests
 import yaml
 from authority import Authority, pem
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from holdfast_client import Client
 from loaded_ansible import ROOT
 from local_servers import listens, until
@@ -45,11 +44,8 @@ class Zone:
         place = self.node.directory
         (place / "tls").mkdir()
         (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue([NAME, "127.0.0.1"]))))
-        variables = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text())
-        variables |= {"edge_zone": node, "edge_replicas": 1, "edge_maxconn": 100, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
-        config = jinja2.Template((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text(), trim_blocks=True).render(variables)
         backends = {f"app_{mode}_1:8000": f"127.0.0.1:{self.app.port}" for mode in ("cp", "ap")}
-        config, ports = on_loopback(config, place, backends, cluster.free_port)
+        config, ports = on_loopback(haproxy_config(edge_zone=node), place, backends, cluster.free_port)
         (place / "edge.cfg").write_text(config)
         with (place / "edge.log").open("w") as log:
             command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]

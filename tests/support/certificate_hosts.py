@@ -12,13 +12,13 @@ import subprocess
 import sys
 from pathlib import Path
 
-import jinja2
 import yaml
 from cryptography import x509
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from local_servers import free_port, listens, until
 from plays import run_play
 from programs import succeeded, write_program
+from role_templates import render
 from runs import ROOT
 
 DAY = 86400
@@ -35,12 +35,6 @@ case $1 in
   *) echo "$@" >> {root}/commands ;;
 esac
 """
-EDGE = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()) | {
-    "edge_zone": "a",
-    "edge_maxconn": 100,
-    "edge_replicas": 0,
-    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
-}
 
 
 def stub_system_task(task: dict) -> dict:
@@ -116,15 +110,12 @@ class Host:
         directory = self.root / "etc/holdfast/edge"
         (directory / "public").mkdir(parents=True, exist_ok=True)
         (directory / "tls").symlink_to(self.tls / "edge")
-        for name in ("certificates.list", "haproxy.cfg"):
-            template = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True).from_string(
-                (ROOT / f"roles/edge/templates/{name}.j2").read_text()
-            )
-            text, ports = template.render(EDGE | variables, inventory_hostname=self.name), {}
-            if name == "haproxy.cfg":
-                text, ports = on_loopback(text.replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
-                text = text.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy limits socket paths to 97 characters
-            (directory / name).write_text(text.replace("/etc/haproxy", str(directory)))
+        variables = {"edge_replicas": 0, "inventory_hostname": self.name} | variables
+        certificates = render("edge", "certificates.list", **variables)
+        (directory / "certificates.list").write_text(certificates.replace("/etc/haproxy", str(directory)))
+        config, ports = on_loopback(haproxy_config(**variables).replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
+        config = config.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy limits socket paths to 97 characters
+        (directory / "haproxy.cfg").write_text(config)
         # HAProxy reloads by executing argv[0], so argv[0] must be the wrapper script.
         wrapper = re.sub(r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text())
         write_program(self.root / "bin/haproxy", wrapper)

@@ -1,11 +1,19 @@
-"""Adapts the edge's rendered haproxy.cfg to run on loopback, outside its container."""
+"""Renders the edge's haproxy.cfg, and adapts it to run on loopback, outside its container."""
 
 import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from typing import Any
+
+from role_templates import render
 
 #: Matches an address of the edge container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
 LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
+VARIABLES = {"edge_zone": "a", "edge_maxconn": 100, "edge_replicas": 1, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
+
+
+def haproxy_config(**variables: Any) -> str:
+    return render("edge", "haproxy.cfg", **VARIABLES | variables)
 
 
 def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free_port: Callable[[], int]) -> tuple[str, dict[int, int]]:

@@ -13,11 +13,9 @@ from http.client import HTTPConnection
 from pathlib import Path
 from urllib.request import urlopen
 
-import jinja2
 import pytest
-import yaml
 from cluster import SRC, TOKENS, App, free_port, wait_for
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 
 from holdfast.slow import readings
 
@@ -33,12 +31,9 @@ class Zone:
     def __init__(self, cluster, directory):
         self.cluster, self.directory, self.apps, self.edge = cluster, directory, {}, None
         self.listen = {number: f"127.0.0.1:{free_port()}" for number in (1, 2)}
-        variables = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text())
-        variables |= {"edge_zone": "a", "edge_maxconn": 100, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
-        template = jinja2.Template((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text(), trim_blocks=True)
         addresses = {name: f"127.0.0.1:{free_port()}" for name in ("app_ap_1:8000", "app_ap_2:8000", "127.0.0.11:53")}
         addresses |= {f"app_cp_{number}:8000": address for number, address in self.listen.items()}
-        config, ports = on_loopback(template.render(variables), directory, addresses, free_port)
+        config, ports = on_loopback(haproxy_config(edge_replicas=2), directory, addresses, free_port)
         (directory / "edge.cfg").write_text(config.replace(f" ssl crt {directory}/tls/tls.crt alpn h2,http/1.1", ""))
         self.port, self.metrics_port = ports[5001], ports[8405]
 

@@ -10,16 +10,14 @@ import ssl
 import threading
 import urllib.request
 
-import jinja2
 import pytest
-import yaml
 from authority import Authority, pem
 from certificate_hosts import PASSPHRASE, Fleet
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from local_servers import free_port, until
 from programs import succeeded, write_program
-from runs import ROOT
+from role_templates import render
 
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"
@@ -55,19 +53,17 @@ class Setup(Fleet):
         self.url = self.start_pebble()
 
     def start_name_server(self, host, challenge_server: str) -> None:
-        directory, role = host.root / "gdnsd", ROOT / "roles/dns_failover"
+        directory = host.root / "gdnsd"
         (directory / "zones").mkdir(parents=True)
-        given = yaml.safe_load((role / "defaults/main.yml").read_text()) | {
+        given = {
             "dns_failover_domain": DOMAIN,
             "dns_failover_bind_address": f'"{host.address}:{self.dns_port}"\n run_dir => {directory}\n state_dir => {directory}',
             "dns_failover_name_servers": [{"name": f"ns{n}.{DOMAIN}", "address": self.hosts[n - 1].address} for n in (1, 2)],
             "dns_failover_regions": {"east": [{"zone": "a", "address": "127.0.0.1", "address6": "::1"}]},
             "dns_failover_challenge_server": challenge_server,
         }
-        for template, name in (("config.j2", "config"), ("zone.j2", f"zones/{DOMAIN}")):
-            templates = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-            templates.filters["bool"] = bool
-            text = templates.from_string((role / "templates" / template).read_text()).render(given)
+        for template, name in (("config", "config"), ("zone", f"zones/{DOMAIN}")):
+            text = render("dns_failover", template, **given)
             (directory / name).write_text(
                 text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(directory))
             )

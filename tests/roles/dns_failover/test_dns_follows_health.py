@@ -5,22 +5,18 @@ from types import SimpleNamespace
 
 import dns.message
 import dns.query
-import jinja2
-import yaml
 from local_servers import free_port, until
 from role_modules import load_file
-from runs import ROOT
+from role_templates import render
 
-ROLE, EAST, WEST = ROOT / "roles/dns_failover", "127.0.0.11", "127.0.0.14"
+EAST, WEST = "127.0.0.11", "127.0.0.14"
 WATCH = load_file("roles/dns_failover/files/dns-failover-watch")
 
 
 def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outage(tmp_path, monkeypatch):
     monkeypatch.setattr(WATCH, "STATES", tmp_path)
-    port, templates = free_port(), jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-    # Emulate the Ansible filters that the templates use.
-    templates.filters |= {"bool": bool, "selectattr": lambda edges, name, _test: [edge for edge in edges if name in edge]}
-    given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
+    port = free_port()
+    given = {
         "dns_failover_domain": "kv.test",
         "dns_failover_bind_address": f'"127.0.0.1:{port}"\n run_dir => {tmp_path}\n state_dir => {tmp_path}',
         "dns_failover_name_servers": [{"name": f"ns{n}.kv.test", "address": f"127.0.0.{n}"} for n in (1, 2)],
@@ -28,8 +24,8 @@ def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outag
         "dns_failover_follows_health": True,
     }
     (tmp_path / "zones").mkdir()
-    for template, name in (("config.j2", "config"), ("zone.j2", "zones/kv.test")):
-        text = templates.from_string((ROLE / "templates" / template).read_text()).render(given)
+    for template, name in (("config", "config"), ("zone", "zones/kv.test")):
+        text = render("dns_failover", template, **given)
         (tmp_path / name).write_text(text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(tmp_path)))
 
     def report(east, west):

@@ -9,23 +9,12 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import h2.connection
 import h2.events
 import httpx
-import jinja2
 import pytest
 import requests
 from authority import Authority, pem
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from local_servers import free_port, listens, until
 from redis_tasks import ROOT
-
-VARIABLES = {
-    "edge_zone": "a",
-    "edge_cpus": "1.0",
-    "edge_maxconn": 100,
-    "edge_server_timeout_seconds": 60,
-    "edge_replicas": 1,
-    "edge_peers": [],
-    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
-}
 
 
 class Service(BaseHTTPRequestHandler):
@@ -79,9 +68,8 @@ def running_edge(tmp_path_factory):
     service.socket.listen(100)
     service.release = threading.Event()
     threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
-    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
-    config, ports = on_loopback(template.render(VARIABLES), place, backends, free_port)
+    config, ports = on_loopback(haproxy_config(edge_server_timeout_seconds=60), place, backends, free_port)
     (place / "edge.cfg").write_text(config)
     command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:

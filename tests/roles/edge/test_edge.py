@@ -11,24 +11,12 @@ import threading
 import time
 from collections.abc import Iterator
 
-import jinja2
 import pytest
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from local_servers import free_port, until
 from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
-VARIABLES = {
-    "ansible_managed": "",
-    "edge_zone": "a",
-    "edge_certificate_file": "",
-    "edge_cpus": "1.0",
-    "edge_maxconn": 100,
-    "edge_server_timeout_seconds": 10,
-    "edge_replicas": 1,
-    "edge_peers": [],
-    "__edge_ciphers": ["ECDHE-RSA-AES128-GCM-SHA256"],
-}
 #: How long HAProxy by default keeps an address after its name stops resolving.
 DNS_HOLD_SECONDS = 30
 
@@ -67,9 +55,8 @@ class Resolver(socketserver.BaseRequestHandler):
 
 class Edge:
     def __init__(self, place, names: int, service: int) -> None:
-        template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
         addresses = {"127.0.0.11:53": f"127.0.0.1:{names}"} | {f"{name}:8000": f"{name}:{service}" for name in ("app_cp_1", "app_ap_1")}
-        settings, ports = on_loopback(template.render(VARIABLES), place, addresses, free_port)
+        settings, ports = on_loopback(haproxy_config(edge_server_timeout_seconds=10), place, addresses, free_port)
         settings = settings.replace(f" ssl crt {place}/tls/tls.crt alpn h2,http/1.1", "")
         self.port, self.metrics_port, self.log = ports[5001], ports[8405], place / "log"
         (place / "haproxy.cfg").write_text(settings)

@@ -9,27 +9,21 @@ import ssl
 import subprocess
 import threading
 
-import jinja2
 import pytest
 from authority import Authority, pem
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from local_servers import free_port, until
 from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
 BALANCER, PEER, CLIENT = "127.0.1.1", "127.0.1.2", "127.0.2.1"
 VARIABLES = {
-    "edge_zone": "a",
-    "edge_cpus": "1.0",
-    "edge_maxconn": 100,
     "edge_server_timeout_seconds": 10,
-    "edge_replicas": 1,
     "edge_cp_port": 1,
     "edge_ap_port": 1,
     "edge_peers": [{"zone": "b", "host": "b1", "address": PEER}],
     "edge_proxy_networks": ["127.0.1.0/24"],
     "edge_direct_addresses": [PEER],
-    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
 }
 FORGED = {"X-Forwarded-For": "127.9.9.9", "X-Holdfast-Forwarded-By": "b"}
 
@@ -67,10 +61,9 @@ def stack(place):
         server.handle_error = lambda *_: None  # health checks reset their connections
         threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 
-    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
     backends[f"{PEER}:1"] = f"{PEER}:{peer.server_port}"
-    edge, mapped = on_loopback(template.render(VARIABLES), place, backends, free_port)
+    edge, mapped = on_loopback(haproxy_config(**VARIABLES), place, backends, free_port)
     ports = {"edge": mapped[5001], "balancer": free_port()}
     balancer = re.search(r"(?s)```\n(listen cp.*?)```", (ROOT / "docs/networks.md").read_text())[1]
     balancer = balancer.replace("bind :5001", f"bind 127.0.0.1:{ports['balancer']}").replace("ca.pem", f"{place}/tls/ca.pem")

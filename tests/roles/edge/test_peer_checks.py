@@ -7,11 +7,9 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-import jinja2
-from edge_config import on_loopback
+from edge_config import haproxy_config, on_loopback
 from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
-from redis_tasks import ROOT
-from test_edge import HAPROXY, VARIABLES
+from test_edge import HAPROXY
 
 
 class Peer(BaseHTTPRequestHandler):
@@ -32,9 +30,10 @@ def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None
     peer.socket, peer.seen, peer.health = tls.wrap_socket(peer.socket, server_side=True), set(), 200
     threading.Thread(target=peer.serve_forever, daemon=True).start()
 
-    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     peers = [{"zone": "b", "host": "b1", "address": "127.0.0.1"}]
-    rendered = template.render(VARIABLES, edge_peers=peers, edge_cp_port=peer.server_port, edge_ap_port=peer.server_port)
+    rendered = haproxy_config(
+        edge_server_timeout_seconds=10, edge_peers=peers, edge_cp_port=peer.server_port, edge_ap_port=peer.server_port
+    )
     down = dict.fromkeys(("127.0.0.11:53", "app_cp_1:8000", "app_ap_1:8000"), f"127.0.0.1:{free_port()}")
     config, ports = on_loopback(rendered, tmp_path, down, free_port)
     (tmp_path / "haproxy.cfg").write_text(config)

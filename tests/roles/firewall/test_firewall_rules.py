@@ -1,14 +1,12 @@
 """The firewall rules in a private network namespace, with a second host on the same link."""
 
 import json
-import re
 import subprocess
 
-import jinja2
 import pytest
 from own_host import OwnHost
 from programs import succeeded
-from runs import ROOT
+from role_templates import render
 
 VARIABLES = {
     "firewall_ssh_port": 22,
@@ -58,9 +56,7 @@ print(*("yes" if select.select([], [link], [], 0)[1] else "no" for link in links
 
 
 def rules(name: str, **more) -> str:
-    environment = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-    environment.tests["search"] = lambda text, pattern: re.search(pattern, text) is not None
-    return environment.from_string((ROOT / f"roles/firewall/templates/{name}.nft.j2").read_text()).render(VARIABLES | more)
+    return render("firewall", f"{name}.nft", **VARIABLES | more)
 
 
 @pytest.fixture

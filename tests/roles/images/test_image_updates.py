@@ -8,7 +8,6 @@ import subprocess
 import urllib.error
 import urllib.request
 
-import jinja2
 import pytest
 import yaml
 from holdfast_ops.rollout import image_updates
@@ -16,6 +15,7 @@ from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, open
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import ROOT, load
+from role_templates import render
 
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
 LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}
@@ -82,7 +82,7 @@ class Registry:
             "ca.pem",
         )
         certificate(place, "registry.ops1")
-        text = jinja2.Template((ROOT / "roles/registry/templates/config.yml.j2").read_text()).render(registry_port=port)
+        text = render("registry", "config.yml", registry_port=port)
         text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")
         self.config.write_text(text.replace("/etc/docker/registry", f"{place}/registry.ops1"))
         self.process = subprocess.Popen(["docker-registry", "serve", self.config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -4,11 +4,11 @@ import os
 import subprocess
 from datetime import UTC, datetime
 
-import jinja2
 import pytest
 import yaml
 from programs import succeeded
 from role_modules import ROOT, load_file
+from role_templates import render
 
 ROLE = ROOT / "roles/logs"
 GIB = 1 << 30
@@ -24,7 +24,7 @@ def sparse(path, size):
 @pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")
 @pytest.mark.parametrize(("file_bytes", "kept"), [(GIB, 4), (GIB // 2, 7)])
 def test_logrotate_deletes_the_oldest_files_over_the_limit(tmp_path, file_bytes, kept):
-    text = jinja2.Template((ROLE / "templates/logrotate.j2").read_text()).render(DEFAULTS)
+    text = render("logs", "logrotate")
     (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))
     old = [tmp_path / f"audit.jsonl-2026010{day}-{1767225600 + day * 86400}.gz" for day in range(1, 8)]
     for path in old:
@@ -64,7 +64,7 @@ def test_a_flood_from_one_host_displaces_only_its_own_collected_logs(tmp_path, m
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")
 def test_the_forwarding_queue_is_bounded(tmp_path):
-    text = jinja2.Template((ROLE / "templates/logrotate.j2").read_text()).render(DEFAULTS, logs_forward_host="localhost")
+    text = render("logs", "logrotate", logs_forward_host="localhost")
     (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))
     for suffix in ["", *(f"-2026010{day}-{1767225600 + day * 86400}.gz" for day in range(1, 10))]:
         sparse(tmp_path / f"operational.jsonl{suffix}", 21 << 20)

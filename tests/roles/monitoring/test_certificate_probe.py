@@ -5,13 +5,13 @@ import re
 import subprocess
 from pathlib import Path
 
-import jinja2
 import requests
 import yaml
 from authority import Authority, pem
 from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
 from monitoring_files import DEBIAN, render_config
+from role_templates import render
 
 
 def write_certificate(path: Path, name: str, days: int) -> float:
@@ -33,10 +33,8 @@ def test_an_operator_supplied_certificate_is_probed_even_after_it_has_expired(tm
 
     expiry = write_certificate(tmp_path / "given/tls.crt", names[0], days=-1)
     write_certificate(tmp_path / "tls/tls.crt", "lab-a1", days=80)
-    listed = jinja2.Template((ROOT / "roles/edge/templates/certificates.list.j2").read_text())
-    (tmp_path / "list").write_text(
-        listed.render(edge_server_names=names, inventory_hostname="lab-a1").replace("/etc/haproxy", str(tmp_path)) + "\n"
-    )
+    listed = render("edge", "certificates.list", edge_server_names=names, inventory_hostname="lab-a1")
+    (tmp_path / "list").write_text(listed.replace("/etc/haproxy", str(tmp_path)))
     (tmp_path / "haproxy.cfg").write_text(
         f"global\n  maxconn 10\nfrontend edge\n  mode http\n  timeout client 5s\n  bind 127.0.0.1:{edge} ssl crt-list {tmp_path}/list\n"
     )

@@ -1,7 +1,7 @@
 """The replication backlog gets memory in addition to the data limit. Uses the role's settings on a real Redis."""
 
-import jinja2
-from redis_tasks import ROOT, port_of, running_node
+from redis_tasks import port_of, running_node
+from role_templates import render
 
 DATA, BACKLOG = 16_000_000, 24_000_000
 VALUE = "x" * 1_000_000
@@ -9,9 +9,8 @@ NAMES = ("maxmemory", "maxmemory-policy", "repl-backlog-size")
 
 
 def test_a_full_backlog_does_not_reduce_the_memory_for_data(tmp_path):
-    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/redis_node/templates/redis.conf.j2").read_text())
     given = {"redis_node_maxmemory_bytes": DATA, "__redis_node_backlog_bytes": BACKLOG, "redis_node_maxclients": 100}
-    settings = [line.split() for line in template.render(given).splitlines() if line.startswith(NAMES)]
+    settings = [line.split() for line in render("redis_node", "redis.conf", **given).splitlines() if line.startswith(NAMES)]
     options = [word for name, value in settings for word in (f"--{name}", value)]
     with (
         running_node(tmp_path / "primary", *options) as client,

@@ -1,7 +1,6 @@
 """The role's ACL users in a real Redis: their permissions, and password rotation."""
 
 import contextlib
-import hashlib
 import os
 import re
 import shutil
@@ -9,13 +8,13 @@ import subprocess
 import time
 from pathlib import Path
 
-import jinja2
 import pytest
 import redis
 import yaml
 from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
 from programs import write_program
+from role_templates import JINJA, render
 
 OLD, NEW = "old-" * 8, "new-" * 8
 OTHER = {"redis_node_operator_password": "o" * 32, "redis_node_replica_password": "r" * 32}
@@ -25,9 +24,7 @@ OTHER |= {f"redis_node_{user}_password_previous": "" for user in ("operator", "r
 
 def users(**given: str) -> str:
     """roles/redis_node/templates/users.acl.j2 as Ansible renders it."""
-    environment = jinja2.Environment(trim_blocks=True, undefined=jinja2.StrictUndefined, autoescape=False)
-    environment.filters["hash"] = lambda text, name: hashlib.new(name, text.encode()).hexdigest()
-    return environment.from_string((ROOT / "roles/redis_node/templates/users.acl.j2").read_text()).render({**OTHER, **given}) + "\n"
+    return render("redis_node", "users.acl", strict=True, **OTHER | given)
 
 
 @contextlib.contextmanager
@@ -178,7 +175,7 @@ def test_a_running_replica_reconnects_with_its_new_password(follower, given):
     assert linked(port, primary, 60)
     tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/users.yml").read_text())
     task = next(task for task in tasks if task["name"] == "Set the replication password on running nodes")
-    password = jinja2.Template(task["ansible.builtin.command"]["stdin"]).render(redis_node_replica_password=NEW)
+    password = JINJA.from_string(task["ansible.builtin.command"]["stdin"]).render(redis_node_replica_password=NEW)
     tool = task["ansible.builtin.command"]["cmd"].partition("}} ")[2].split()
     assert tool[:2] == ["redis-cli", "-x"]
     program = shutil.which("redis-cli") or str(ROOT / ".venv/bin/redis-cli")

@@ -7,6 +7,7 @@ import pytest
 import yaml
 from holdfast_ops.rollout import app_version, versions
 from plays import run_play
+from role_templates import JINJA
 from runs import ROOT
 
 HOST_VARIABLES = {
@@ -74,13 +75,9 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
     template = subprocess.run(["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True)
     if template.returncode:
         pytest.skip("a checkout without its history")
-    import jinja2
-
-    environment = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-    environment.filters |= {"to_json": json.dumps, "bool": bool}
     defaults = yaml.safe_load((ROOT / "roles/app/defaults/main.yml").read_text())
     inner = {"ansible_managed": "", "__app_hash": "h", "__app_replicators": ["app_replicate"], "app_image": image("c")}
-    parsed = app_version.app_version(environment.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
+    parsed = app_version.app_version(JINJA.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
     assert (parsed["version"], parsed["image"]) == ("", image("c"))
     assert parsed["settings"]["app_network_timeout_seconds"] == "1.0" and parsed["settings"]["app_replicas"] == 2
     assert set(parsed["settings"]) <= set(defaults)
