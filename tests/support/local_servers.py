@@ -43,6 +43,12 @@ def openssl(place: Path, *arguments: str) -> None:
     subprocess.run(["openssl", *arguments], cwd=place, check=True, capture_output=True)
 
 
+def create_ca(place: Path) -> None:
+    """Write the ca.pem and ca.key that `certificate` signs with."""
+    subject = ["-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign"]
+    openssl(place, "req", *NEW_CERTIFICATE, *subject, "-keyout", "ca.key", "-out", "ca.pem")
+
+
 def certificate(place: Path, name: str) -> ssl.SSLContext:
     """Issue a certificate like role pki's into `place`/`name`, and return a client context that presents it."""
     own = place / name

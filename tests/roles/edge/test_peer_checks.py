@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from edge_config import haproxy_config, on_loopback
-from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
+from local_servers import certificate, create_ca, free_port, listens, until
 from test_edge import HAPROXY
 
 
@@ -21,7 +21,7 @@ class Peer(BaseHTTPRequestHandler):
 
 
 def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None:
-    openssl(tmp_path, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+    create_ca(tmp_path)
     client = certificate(tmp_path, "edge.b1")
     files = (tmp_path / "edge.b1").rename(tmp_path / "tls")
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from local_servers import NEW_CERTIFICATE, Page, certificate, free_port, http_server, listens, openssl, until
+from local_servers import Page, certificate, create_ca, free_port, http_server, listens, until
 from plays import run_play
 from redis_tasks import ROOT, node
 
@@ -28,19 +28,7 @@ class Host:
 
     def __init__(self, place: Path) -> None:
         self.place, self.processes = place, []
-        openssl(
-            place,
-            "req",
-            *NEW_CERTIFICATE,
-            "-subj",
-            "/CN=ca",
-            "-addext",
-            "keyUsage=critical,keyCertSign",
-            "-keyout",
-            "ca.key",
-            "-out",
-            "ca.pem",
-        )
+        create_ca(place)
         self.clients = {name: certificate(place, name) for name in (MONITOR, SERVICE)}
         self.clients[""] = ssl.create_default_context(cafile=str(place / "ca.pem"))
         self.service = http_server(lambda path: path)

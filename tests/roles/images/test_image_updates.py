@@ -11,7 +11,7 @@ import urllib.request
 import pytest
 import yaml
 from holdfast_ops.rollout import image_updates
-from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
+from local_servers import certificate, create_ca, free_port, listens, until
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import ROOT, load
@@ -68,19 +68,7 @@ class Registry:
 
     def __init__(self, place):
         self.address, self.config, self.ca = f"127.0.0.1:{(port := free_port())}", place / "config.yml", place / "ca.pem"
-        openssl(
-            place,
-            "req",
-            *NEW_CERTIFICATE,
-            "-subj",
-            "/CN=ca",
-            "-addext",
-            "keyUsage=critical,keyCertSign",
-            "-keyout",
-            "ca.key",
-            "-out",
-            "ca.pem",
-        )
+        create_ca(place)
         certificate(place, "registry.ops1")
         text = render("registry", "config.yml", registry_port=port)
         text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")

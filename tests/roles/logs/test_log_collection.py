@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from local_servers import NEW_CERTIFICATE, certificate, free_port, openssl, until
+from local_servers import certificate, create_ca, free_port, until
 from plays import run_play
 from redis_tasks import ROOT
 
@@ -69,19 +69,7 @@ class Chain:
         self.log = place / "log/audit.jsonl"
         for name in ("log/hosts", "state", "send", "collect"):
             (place / name).mkdir(parents=True)
-        openssl(
-            place,
-            "req",
-            *NEW_CERTIFICATE,
-            "-subj",
-            "/CN=ca",
-            "-addext",
-            "keyUsage=critical,keyCertSign",
-            "-keyout",
-            "ca.key",
-            "-out",
-            "ca.pem",
-        )
+        create_ca(place)
         for name in ("monitoring.a1", "monitoring.ops1", "registry.ops1", "registry.a1"):
             certificate(place, name)
         shutil.copy(ROLE.parent / "_common/module_utils/holdfast_textfile.py", place)
