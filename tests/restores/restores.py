@@ -254,13 +254,10 @@ def running(place: Path) -> Iterator[Restores]:
     cluster = Cluster(place)
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes"]
-    try:
-        cluster.start()
+    with cluster:
         made = Restores(cluster)
         yield made
         made.stop()
-    finally:
-        cluster.stop()
 
 
 @contextlib.contextmanager

@@ -37,8 +37,7 @@ def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restor
     def restic(*arguments):
         succeeded(subprocess.run([job.RESTIC, access, *arguments], capture_output=True, text=True))
 
-    try:
-        cluster.start()
+    with cluster:
         backups = Backups(cluster, store)
         (tmp_path / "data/db_g1").symlink_to(backups.data)
         ours = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "PYTHONPATH": f"{ROOT}/app/src", "CACHE_DIRECTORY": f"{tmp_path}/cache"}
@@ -59,5 +58,3 @@ def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restor
         shutil.rmtree(store)
         restic("restore", f"latest:{store}", "--target", store)
         assert backups.keys_at("newest", tmp_path / "restored") == {"cp:key1", "cp:key2"}
-    finally:
-        cluster.stop()

@@ -129,9 +129,7 @@ def one_region(tmp_path_factory):
 @pytest.fixture
 def two_regions(tmp_path_factory):
     with contextlib.ExitStack() as cleanup:
-        world = Regions(place := tmp_path_factory.mktemp("two"))
-        cleanup.callback(world.stop)
-        world.start()
+        world = cleanup.enter_context(Regions(place := tmp_path_factory.mktemp("two")))
         yield LoopbackSite(world, place, [(world.west, "db_g1"), (world.west, "db_g2"), (world.east, "db_g1")], cleanup)
 
 

@@ -88,15 +88,11 @@ class Sites:
 
 @pytest.fixture(scope="module")
 def sites(tmp_path_factory):
-    cluster = Cluster(tmp_path_factory.mktemp("cluster"))
-    try:
-        cluster.start()
+    with Cluster(tmp_path_factory.mktemp("cluster")) as cluster:
         made = Sites(tmp_path_factory.mktemp("sites"), cluster)
         made.power("on", *NUMBERS)
         yield made
         made.power("off", *NUMBERS)
-    finally:
-        cluster.stop()
 
 
 def test_only_a_dry_run_works_unless_drills_are_allowed(sites):

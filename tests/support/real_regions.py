@@ -17,12 +17,8 @@ __all__ = ["NAMES", "PASSWORD", "program", "regions", "ssh", "wait_for"]
 
 @pytest.fixture
 def regions(tmp_path):
-    made = Regions(tmp_path)
-    try:
-        made.start()
+    with Regions(tmp_path) as made:
         yield made
-    finally:
-        made.stop()
 
 
 @pytest.fixture

@@ -16,10 +16,11 @@ import subprocess
 import sys
 import time
 import urllib.parse
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 import redis
 from redis.backoff import NoBackoff
@@ -316,7 +317,28 @@ def quote(text: str) -> str:
     return urllib.parse.quote(text, safe="")
 
 
-class Cluster:
+class Servers(ABC):
+    """A context manager that starts servers, and stops them even if only some have started."""
+
+    @abstractmethod
+    def start(self) -> None: ...
+
+    @abstractmethod
+    def stop(self) -> None: ...
+
+    def __enter__(self) -> Self:
+        try:
+            self.start()
+        except BaseException:
+            self.stop()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+
+class Cluster(Servers):
     """Three bootstrapped Redis nodes, and the holdfast processes that a test starts against them."""
 
     def __init__(self, root: Path, tls: Tls | None = None) -> None:

@@ -11,47 +11,32 @@ from restored import Restorable
 from two_regions import Regions
 
 
-def _made(path: Path) -> Iterator[Cluster]:
-    cluster = Cluster(path)
-    try:
-        cluster.start()
-        yield cluster
-    finally:
-        cluster.stop()
-
-
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """A cluster shared by a module's tests, which must not break its nodes."""
-    yield from _made(tmp_path_factory.mktemp("cluster"))
+    with Cluster(tmp_path_factory.mktemp("cluster")) as made:
+        yield made
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
     """A new cluster for each test, for tests that inject faults."""
-    yield from _made(tmp_path)
+    with Cluster(tmp_path) as made:
+        yield made
 
 
 @pytest.fixture
 def regions(tmp_path: Path) -> Iterator[Regions]:
     """A dedicated active region and its standby."""
-    made = Regions(tmp_path)
-    try:
-        made.start()
+    with Regions(tmp_path) as made:
         yield made
-    finally:
-        made.stop()
 
 
 @pytest.fixture
 def east(tmp_path: Path) -> Iterator[Restorable]:
     """A dedicated region whose nodes support point-in-time restores."""
-    made = Restorable(tmp_path / "east")
-    try:
-        made.start()
+    with Restorable(tmp_path / "east") as made:
         yield made
-    finally:
-        made.stop()
 
 
 @pytest.fixture(scope="module")
@@ -60,11 +45,8 @@ def backed_up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     cluster = Cluster(tmp_path_factory.mktemp("backups"))
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes"]
-    try:
-        cluster.start()
+    with cluster:
         yield cluster
-    finally:
-        cluster.stop()
 
 
 @pytest.fixture

@@ -37,8 +37,7 @@ def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Backups,
     cluster = Cluster(directory)
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes"]
-    try:
-        cluster.start()
+    with cluster:
         cluster.bootstrap()
         backups = Backups(cluster, directory / "store")
         client = backups.node.client()
@@ -62,8 +61,6 @@ def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Backups,
             rewrite(client)
             assert backups.collect().code == 0
         yield backups, before
-    finally:
-        cluster.stop()
 
 
 def verify(backups: Backups, into: Path, lost: set[str], to: float | str = "newest") -> Ran:

@@ -81,8 +81,7 @@ def test_a_replica_is_backed_up_except_during_the_rewrite_after_a_resync(tmp_pat
     cluster = Cluster(tmp_path / "c")
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes", "masteruser tester", f"masterauth {PASSWORD}"]
-    try:
-        cluster.start()
+    with cluster:
         source, node = cluster.nodes["db_g1"], cluster.nodes["db_g2"]
         client, replica = source.client(), Backups(cluster, tmp_path / "c" / "store", "db_g2")
         for number in range(500):
@@ -98,8 +97,6 @@ def test_a_replica_is_backed_up_except_during_the_rewrite_after_a_resync(tmp_pat
         assert len(replica.keys_at("newest", tmp_path / "r")) == 500
         listed = replica.run("list", "--store", replica.store)
         assert [e["keys"] >= 500 for e in listed.events if e["event"] == "BACKUP_SET"] == [False, True]
-    finally:
-        cluster.stop()
 
 
 def test_the_scratch_redis_is_the_first_oom_victim_and_reports_startup_errors(tmp_path: Path) -> None:

@@ -38,9 +38,7 @@ def test_bulk_loaded_keys_can_be_read_and_overwritten_like_other_keys(tmp_path: 
     if over_tls:
         ca = authority(tmp_path, "ca")
         tls = Tls(ca.with_suffix(".crt"), *certificate(tmp_path, ca, "node", "IP:127.0.0.1"))
-    cluster = Cluster(tmp_path, tls)
-    try:
-        cluster.start()
+    with Cluster(tmp_path, tls) as cluster:
         drill_keys.fill([reach(node) for node in cluster.nodes.values()], COUNT)
         held = [node.client().hgetall(f"cp:{drill_keys.key(COUNT - 1)}") for node in cluster.nodes.values()]
         assert held[0] == held[1] == held[2] != {}, "every node must hold the same register"
@@ -55,8 +53,6 @@ def test_bulk_loaded_keys_can_be_read_and_overwritten_like_other_keys(tmp_path: 
             gone.start()
         wait_for("a client's write wins", lambda: app.write(drill_keys.key(7), "newer").status == 200)
         assert app.read(drill_keys.key(7)).json["value"] == "newer"
-    finally:
-        cluster.stop()
 
 
 def test_the_load_refuses_a_node_that_does_not_vote(cluster: Cluster) -> None:

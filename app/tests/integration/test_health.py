@@ -85,9 +85,7 @@ def test_an_unconfirmed_region_gets_the_open_region_command(regions: Regions) ->
 def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_path: Path) -> None:
     ca, other = authority(tmp_path, "ca"), authority(tmp_path, "other")
     mine, foreign = (certificate(tmp_path, of, f"of-{of.name}", "IP:127.0.0.1") for of in (ca, other))
-    cluster = Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine))
-    try:
-        cluster.start()
+    with Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine)) as cluster:
         assert "password" in findings(cluster, REDIS_USERNAME="nobody")["NodeDown db_g1"]
         found = findings(cluster, REDIS_TLS_CA_FILE=str(other.with_suffix(".crt")))
         assert "its certificate" in found["NodeDown db_g1"]
@@ -95,8 +93,6 @@ def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_p
         cert, key = map(str, foreign)
         found = findings(cluster, REDIS_TLS_CERT_FILE=cert, REDIS_TLS_KEY_FILE=key)
         assert "client certificate" in found["NodeDown db_g1"]
-    finally:
-        cluster.stop()
 
 
 def test_an_unreachable_host_is_distinguished_from_a_hung_node(

@@ -43,11 +43,8 @@ def growing(cluster: Cluster) -> Cluster:
 def five(tmp_path: Path) -> Iterator[Restorable]:
     made = Restorable(tmp_path / "five")
     made.nodes |= {n: Node(n, tmp_path / n) for n in FIVE[3:]}
-    try:
-        made.start()
+    with made:
         yield made
-    finally:
-        made.stop()
 
 
 def holdfast(cluster: Cluster, *words: str, code: int = 0) -> str:

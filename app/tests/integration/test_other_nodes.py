@@ -19,11 +19,8 @@ def five(tmp_path: Path) -> Iterator[Cluster]:
     """A region of five zones."""
     made = Cluster(tmp_path)
     made.nodes |= {n: Node(n, tmp_path / n) for n in FIVE[3:]}
-    try:
-        made.start()
+    with made:
         yield made
-    finally:
-        made.stop()
 
 
 def listed(cluster: Cluster, names: tuple[str, ...]) -> str:

@@ -147,12 +147,8 @@ def tls_cluster(tmp_path: Path, pki: Path) -> Iterator[Cluster]:
     cert, key = certificate(pki, ca, "node", "IP:127.0.0.1,DNS:localhost")
     root = tmp_path / "cluster"
     root.mkdir()
-    cluster = Cluster(root, Tls(ca.with_suffix(".crt"), cert, key))
-    try:
-        cluster.start()
+    with Cluster(root, Tls(ca.with_suffix(".crt"), cert, key)) as cluster:
         yield cluster
-    finally:
-        cluster.stop()
 
 
 def test_mutual_tls_works_and_rejects_another_ca(tls_cluster: Cluster, pki: Path) -> None:

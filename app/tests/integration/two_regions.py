@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from cluster import PASSWORD, Cluster, Tls, program, wait_for
+from cluster import PASSWORD, Cluster, Servers, Tls, program, wait_for
 from lag_proxy import Path as Cable
 from lag_proxy import Proxies
 
@@ -58,7 +58,7 @@ class Region(Cluster):
             node.kill()
 
 
-class Regions:
+class Regions(Servers):
     """An active region (west) and its standby (east), connected through proxies that tests can cut.
 
     ``cables`` carry replication between each east node and its primary. ``to_west`` and ``to_east`` connect each

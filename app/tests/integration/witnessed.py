@@ -90,12 +90,8 @@ class Witnessed(Regions):
 
 def running(root: Path):
     """Start both regions and the witness, yield them, and stop them. Fixtures use this with ``yield from``."""
-    made = Witnessed(root)
-    try:
-        made.start()
+    with Witnessed(root) as made:
         yield made
-    finally:
-        made.stop()
 
 
 @contextmanager
