@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import fcntl
 import json
 import os
@@ -107,10 +106,6 @@ class Browser:
         nodes = self.call("Accessibility.getFullAXTree")["nodes"]
         fitting = [n for n in nodes if not n["ignored"] and n.get("role", {}).get("value") == role]
         return [n.get("name", {}).get("value", "") for n in fitting]
-
-    def screenshot(self, path: Path) -> None:
-        data = self.call("Page.captureScreenshot", format="png", captureBeyondViewport=True)["data"]
-        path.write_bytes(base64.b64decode(data))
 
     def call(self, method: str, **params: Any) -> dict[str, Any]:
         self._number += 1

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from backups import Backups
 from cluster import SRC, USUAL, Cluster
+from lag_proxy import Proxies
 from restored import Restorable
 from two_regions import Regions
 
@@ -23,6 +24,13 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
     """A new cluster for each test, for tests that inject faults."""
     with Cluster(tmp_path) as made:
         yield made
+
+
+@pytest.fixture
+def proxies() -> Iterator[Proxies]:
+    made = Proxies()
+    yield made
+    made.stop()
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from random import Random
 import pytest
 from cluster import wait_for
 from conditional_clients import Lock, Mix, SharedCounter, ask
-from test_linearizability import FAULTS, Rig, kill_node, pause_node, proxies  # noqa: F401
+from test_linearizability import FAULTS, Rig, kill_node, pause_node
 
 #: Delays in seconds: towards the node only, and in both directions.
 ONE_WAY, BOTH_WAYS = (0.0, 0.0, 0.005, 0.04), (0.0, 0.0, 0.0, 0.005)
@@ -65,7 +65,7 @@ class Clients:
     [((kill_node, pause_node), 5), pytest.param(FAULTS * 4, 100, marks=pytest.mark.long)],
     ids=("short", "long"),
 )
-def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cluster, proxies, faults, least):  # noqa: F811
+def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cluster, proxies, faults, least):
     clients = Clients(Rig(cluster, proxies, None, DATA_FORMAT="2"))
     with clients.running():
         for done, fault in enumerate(cycle(faults)):
@@ -84,7 +84,7 @@ def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cl
 
 
 @pytest.mark.long
-def test_negative_control_each_check_catches_a_build_that_ignores_promises(cluster, proxies):  # noqa: F811
+def test_negative_control_each_check_catches_a_build_that_ignores_promises(cluster, proxies):
     clients = Clients(Rig(cluster, proxies, "no_promises", DATA_FORMAT="2"))
     for _round in range(30):
         with clients.running():

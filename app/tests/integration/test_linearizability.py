@@ -10,7 +10,7 @@ import os
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from random import Random
 
@@ -94,13 +94,6 @@ class Rig:
 
     def delayed(self) -> int:
         return sum(route.delayed for routes in self.routes for route in routes.values())
-
-
-@pytest.fixture
-def proxies() -> Iterator[Proxies]:
-    made = Proxies()
-    yield made
-    made.stop()
 
 
 def kill_node(rig: Rig) -> None:

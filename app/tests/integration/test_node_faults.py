@@ -11,7 +11,7 @@ import signal
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 from cluster import PASSWORD, App, Cluster, Node, wait_for
@@ -215,13 +215,6 @@ def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -
     load.stop()
     assert set(load.codes) <= {"ok", "no_quorum", "outcome_unknown"}
     load.check()
-
-
-@pytest.fixture
-def proxies() -> Iterator[Proxies]:
-    made = Proxies()
-    yield made
-    made.stop()
 
 
 @pytest.mark.alone

@@ -21,8 +21,6 @@ from holdfast.ap.divergence import (
 from holdfast.ap.positions import Position
 from holdfast.versions import Version
 
-NODES = ("n1", "n2", "n3")
-
 
 def version(ms: int, origin: str = "n1", counter: int = 0) -> Version:
     return Version(1, ms, counter, origin)
