@@ -8,7 +8,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
+from plays import run_play
 from programs import succeeded, write_program
 from role_modules import load_file
 
@@ -25,7 +26,6 @@ case " $* " in
 *" verify "*) echo '{"event": "BACKUP_VERIFIED", "keys": 3, "same": 3, "younger": 0, "census": "c", "load_sec": [0.1, 0.1, 0.1]}' ;;
 esac
 """
-TASKS = "- hosts: all\n  gather_facts: false\n  tasks:\n"
 
 
 def load(name: str, role: str = "backup") -> ModuleType:
@@ -56,12 +56,9 @@ class Host:
 
     def play(self, *task_files: str, check: bool = False, **variables: Any) -> tuple[int, str]:
         """Run these task files of the role, one after the other, on a host `a1`."""
-        (self.place / "play.yml").write_text(
-            TASKS + "".join(f"    - ansible.builtin.import_role: {{name: backup, tasks_from: {verb}}}\n" for verb in task_files)
-        )
-        (self.place / "hosts.yml").write_text("all: {hosts: {a1: {ansible_connection: local}}}\n")
+        tasks = [{"ansible.builtin.import_role": {"name": "backup", "tasks_from": name}} for name in task_files]
         given = ["-e", json.dumps(self.variables | variables), *(["--check"] if check else [])]
-        done = playbook(self.place / "play.yml", "-i", self.place / "hosts.yml", *given, **self.env)
+        done = run_play(self.place, {"tasks": tasks}, *given, hosts={"a1": {}}, **self.env)
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
 
     def restic(self, *arguments: str) -> subprocess.CompletedProcess[str]:

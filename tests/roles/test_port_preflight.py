@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
+from plays import run_play
 
 LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); sys.stdin.read()"
 
@@ -32,8 +33,7 @@ def preflight(place: Path, role: str, **variables: object) -> subprocess.Complet
     """Run the role's port check."""
     tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/preflight.yml").read_text()) if "_listeners" in str(task)]
     assert len(tasks) == 2
-    (place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "vars": variables, "tasks": tasks}]))
-    return playbook(place / "play.yml", "-i", "here,", "-c", "local")
+    return run_play(place, {"vars": variables, "tasks": tasks}, hosts={"here": {}})
 
 
 @pytest.mark.parametrize("role", ["edge", "redis_node"])

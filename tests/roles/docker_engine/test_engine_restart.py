@@ -2,7 +2,8 @@
 
 import os
 
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
+from plays import run_play
 from programs import succeeded, write_program
 
 PLAY = f"""
@@ -27,8 +28,6 @@ def test_docker_restarts_on_one_host_at_a_time(tmp_path):
     for name in ("systemctl", "sleep"):
         write_program(tmp_path / name, PROGRAM.format(place=tmp_path))
     write_program(tmp_path / "docker", "#!/bin/sh\necho 0123456789ab\n")
-    (tmp_path / "play.yml").write_text(PLAY)
-    (tmp_path / "hosts.yml").write_text("all: {hosts: {a: , b: , c: }, vars: {ansible_connection: local}}\n")
-    succeeded(playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml", PATH=f"{tmp_path}:{os.environ['PATH']}"))
+    succeeded(run_play(tmp_path, PLAY, hosts={"a": {}, "b": {}, "c": {}}, PATH=f"{tmp_path}:{os.environ['PATH']}"))
     events = (tmp_path / "events").read_text().split()
     assert events == ["begin", "end"] * 6, "two steps per host: the restart, and the wait for the service to reconnect"

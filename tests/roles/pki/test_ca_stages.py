@@ -7,23 +7,16 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
-from loaded_ansible import playbook
+from plays import run_play
 
 PASSPHRASE = "a passphrase for one test"
-PLAY = """
-- hosts: localhost
-  connection: local
-  gather_facts: false
-  tasks:
-    - ansible.builtin.import_role: {name: pki, tasks_from: "{{ verb }}"}
-"""
 
 
 def run(place: Path, entry_point: str, stage: str = "") -> subprocess.CompletedProcess[str]:
     files = {"pki_ca_file": f"{place}/ca.pem", "pki_ca_key_file": f"{place}/ca.key", "pki_ca_passphrase": PASSPHRASE}
-    given = files | {"verb": entry_point, "stage": stage, "pki_subject_alternative_names": []}
-    (place / "play.yml").write_text(PLAY)
-    return playbook(place / "play.yml", "-i", "localhost,", "-e", json.dumps(given))
+    given = files | {"stage": stage, "pki_subject_alternative_names": []}
+    task = {"ansible.builtin.import_role": {"name": "pki", "tasks_from": entry_point}}
+    return run_play(place, {"tasks": [task]}, "-e", json.dumps(given))
 
 
 def run_ok(place: Path, entry_point: str, stage: str = "") -> None:
