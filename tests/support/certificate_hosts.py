@@ -18,7 +18,7 @@ from edge_config import haproxy_config, on_loopback
 from local_servers import free_port, listens, until
 from plays import run_play
 from programs import succeeded, write_program
-from role_templates import render
+from role_rendering import render
 from runs import ROOT
 
 DAY = 86400

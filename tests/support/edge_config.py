@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-from role_templates import render
+from role_rendering import render
 
 #: Matches an address of the edge container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
 LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"

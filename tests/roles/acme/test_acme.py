@@ -17,7 +17,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from local_servers import free_port, until
 from programs import succeeded, write_program
-from role_templates import render
+from role_rendering import render
 
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"

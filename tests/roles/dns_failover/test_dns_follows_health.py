@@ -7,7 +7,7 @@ import dns.message
 import dns.query
 from local_servers import free_port, until
 from role_modules import load_file
-from role_templates import render
+from role_rendering import render
 
 EAST, WEST = "127.0.0.11", "127.0.0.14"
 WATCH = load_file("roles/dns_failover/files/dns-failover-watch")

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from own_host import OwnHost
 from programs import succeeded
-from role_templates import render
+from role_rendering import render
 
 VARIABLES = {
     "firewall_ssh_port": 22,

@@ -15,7 +15,7 @@ from local_servers import certificate, create_ca, free_port, listens, until
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import ROOT, load
-from role_templates import render
+from role_rendering import render
 
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
 LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}

@@ -8,7 +8,7 @@ import pytest
 import yaml
 from programs import succeeded
 from role_modules import ROOT, load_file
-from role_templates import render
+from role_rendering import render
 
 ROLE = ROOT / "roles/logs"
 GIB = 1 << 30

@@ -11,7 +11,7 @@ from authority import Authority, pem
 from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
 from monitoring_files import DEBIAN, render_config
-from role_templates import render
+from role_rendering import render
 
 
 def write_certificate(path: Path, name: str, days: int) -> float:

@@ -7,7 +7,7 @@ import pytest
 import yaml
 from holdfast_ops.rollout import app_version, versions
 from plays import run_play
-from role_templates import JINJA
+from role_rendering import JINJA
 from runs import ROOT
 
 HOST_VARIABLES = {
