@@ -80,7 +80,7 @@ def operations(tmp_path, monkeypatch):
 
 
 def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
-    """The genuine snapshots, one per day, predate the tracking of arrival times. The first retention run must keep them too."""
+    """Retention records when it first sees each snapshot. The genuine ones are already days old at its first run, and must be kept."""
     midnight = operations.now // DAY * DAY
     for day in range(4, 8):
         operations.snapshot(f"good {day}", midnight - day * DAY + 6 * 3600)

@@ -27,7 +27,8 @@ OUTSIDE = ".outside"
 class Archive:
     """The contents of an inventory archive.
 
-    `files` maps relative paths to (is executable, Base64 content). `outside` maps names below OUTSIDE to their original paths.
+    `files` maps relative paths to (is executable, Base64 content). Files from outside the inventory's directory are archived as
+    .outside/NAME, and `outside` maps each NAME to its original path.
     """
 
     holdfast: str

@@ -15,7 +15,8 @@ _SYMPTOMS = {
     "NodeDown": ("CircuitBreakerOpen", "ConnectionFailures"),
     "NodeDiskWriteFailed": ("NodeDown", "CircuitBreakerOpen", "ConnectionFailures"),
 }
-#: These findings repeat the fix of the first lost node, so ``deduplicate`` updates them when it replaces that fix.
+#: Quorum findings copy their suggested command from the first unusable node's finding. If ``deduplicate`` replaces
+#: that finding with its root cause, they get the root cause's command too.
 _QUORUM_CODES = ("QuorumAtRisk", "QuorumLost")
 
 

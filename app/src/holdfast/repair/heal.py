@@ -32,12 +32,15 @@ intersect, so every majority of voters finds t. Step 4 preserves this for an ope
 - The same argument applies to a promise that X gave to a ballot (cp/ballot.py). So step 3 also copies promises,
   including those below the tag and those of keys without a register.
 
-Collected deletes stay deleted. A collection raises the floor on all nodes before it removes anything, and on the nodes
-of step 2 it did so under their old epoch. So their highest floor, read after step 2, covers everything collected. X
-adopts that floor (``_sync_floor``), after which no delayed store can resurrect such a key. A key that X holds at or
-below the floor (from an old disk or an earlier store) is removed if none of M sources has it: it was either collected
-or, like anything that only X has, never completed. The sources' keys below the floor are stored by vouching for them.
-The batch ID for that is X's fresh incarnation, which nothing else uses while X is *recovering*.
+Deleted keys stay deleted after their tombstones are garbage-collected. Each node has a *floor*: if it lacks a key, it
+refuses stores of that key with tags at or below the floor (cp/collect.py). A collection raises the floor on all nodes
+before it removes anything, and on the nodes of step 2 it did so under their old epoch. So their highest floor, read
+after step 2, covers everything collected. X adopts that floor (``_sync_floor``), after which no delayed store can
+resurrect such a key. A key that X holds at or below the floor (from an old disk or an earlier store) is removed if none
+of M sources has it: it was either collected or, like anything that only X has, never completed.
+
+The repair must still copy the sources' keys below the floor. A store bypasses the floor if ``Store.vouched`` equals the
+node's collection batch ID. Step 1 sets that ID to X's fresh incarnation, so only this repair can bypass the floor.
 
 A killed repair leaves X recovering. All steps are idempotent, so the next run starts over. A kill in step 2 leaves some
 valid nodes one epoch behind, and the next run raises those first. If two repairs of one node overlap, the later one

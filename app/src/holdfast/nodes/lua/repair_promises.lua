@@ -2,8 +2,9 @@
 -- include _guard
 -- include _index
 -- include _room
--- Repair, on the target: raise promises to those of another node's page. KEYS[1] guard; writes cp:* keys by name (one server,
--- no cluster). ARGV[7]: the promises, as repair_page packed them. Returns {'OK'}.
+-- Runs on the node under repair: copy each key's ballot promise from a source node, if it is higher than the local one.
+-- Writes cp:* keys that are not declared in KEYS, which is safe without Redis Cluster.
+-- KEYS[1]: guard. ARGV[7]: one page of promises, as packed by repair_page. Returns {'OK'}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local promises = cmsgpack.unpack(ARGV[7])
