@@ -19,11 +19,6 @@ from .task_threads import ThreadsMixin
 
 split_at_spaces = transport_config.parse_python_path
 original_propagate_deps = planner._propagate_deps
-original_get_module_map = planner.NewStylePlanner.get_module_map
-#: Caches of the (context, file) pairs already sent to hosts, and of each module's imports. Mitogen would query its multiplexer for both in
-#: every task.
-propagated: set[tuple[int, str]] = set()
-module_maps: dict[str, Any] = {}
 
 
 def parse_python_path(interpreter: str | None, **others: Any) -> Any:
@@ -45,29 +40,18 @@ def find_collections(invocation: Any) -> None:
     invocation._extra_sys_paths.update(found.values())
 
 
-def propagate_once(invocation: Any, module_planner: Any, context: Any) -> None:
-    key = context.context_id, invocation.module_path
-    if key not in propagated:
-        # Mitogen finds the collections only for the first host, but another host's task may get here sooner.
-        if "ansible_collections" in invocation.module_path:
-            find_collections(invocation)
-        original_propagate_deps(invocation, module_planner, context)
-        propagated.add(key)
-
-
-def scan_once(module_planner: Any) -> Any:
-    path = module_planner._inv.module_path
-    if path not in module_maps:
-        module_maps[path] = original_get_module_map(module_planner)
-    return module_maps[path]
+def propagate_deps(invocation: Any, module_planner: Any, context: Any) -> None:
+    """Mitogen finds the collections only for the first host, but in threads another host's task may get here sooner."""
+    if "ansible_collections" in invocation.module_path:
+        find_collections(invocation)
+    original_propagate_deps(invocation, module_planner, context)
 
 
 # Turn off Mitogen's CPU pinning. With two cores, it puts Ansible, its workers and SSH all on the second core.
 affinity.policy = affinity.Policy()
 transport_config.parse_python_path = parse_python_path
 planner._load_collections = lambda invocation: None
-planner._propagate_deps = propagate_once
-planner.NewStylePlanner.get_module_map = scan_once
+planner._propagate_deps = propagate_deps
 
 
 def with_file_name(error: AnsibleParserError) -> AnsibleParserError:

@@ -3,6 +3,8 @@
 Ansible is not thread-safe, so the threads are cooperative: only the holder of TURN runs Ansible's code. A task gives it up while it waits
 for Mitogen, and the main thread while it waits for results. Hosts still work in parallel. Once the main thread stops waiting, as on Ctrl-C,
 no task takes another step. Anything that could block in another way still gets a process. Importing this module patches Mitogen.
+
+A runbook's own plays never use threads: a failover gains too little from them to justify the risk.
 """
 
 from __future__ import annotations
@@ -11,6 +13,7 @@ import collections
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import mitogen.core
@@ -100,6 +103,7 @@ class ThreadsMixin:
     """Makes a strategy run eligible tasks in threads. The strategy must also inherit from Mitogen's StrategyMixin."""
 
     _tqm: Any
+    _loader: Any
     _pending_results: int
     _process_pending_results: Callable[[Any], list[Any]]
     crash: BaseException | None = None
@@ -108,11 +112,13 @@ class ThreadsMixin:
         model = process.get_classic_worker_model()
         self._results = Results()
         self.slots = threading.Semaphore(self._tqm._forks)
+        # Threads need a single multiplexer; MITOGEN_CPU_COUNT can start several.
+        threaded = len(model._muxes) == 1 and Path(self._loader.get_basedir()).name != "runbooks"
 
         def start(worker: Any) -> None:
             if prepared_workers.needs_no_process(worker):
                 prepared_workers.run_in_place(worker)
-            elif len(model._muxes) == 1 and fits_a_thread(worker):  # threads need a single multiplexer; MITOGEN_CPU_COUNT can start several
+            elif threaded and fits_a_thread(worker):
                 # Without install_watcher=False, the broker would stop when the thread that created it ends.
                 model.broker = model.broker or process.Broker(install_watcher=False)
                 TaskThread(worker, self).start()

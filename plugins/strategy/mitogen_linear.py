@@ -22,9 +22,8 @@ runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 import ansible_patches
 
 if ansible_patches.is_tested():
-    from ansible_patches import caches, prepared_workers
+    from ansible_patches import prepared_workers
 
-    caches.apply()
     prepared_workers.load_plugins()
     prepared_workers.share_templates(constants.DEFAULT_LOCAL_TMP)  # removed when the run ends
     prepared_workers.compute_in_place()

@@ -79,6 +79,13 @@ def test_threads_give_the_same_results_as_worker_processes(tmp_path):
     assert outputs[0] == outputs[1] and "two wrote two" in outputs[1]
 
 
+def test_runbooks_use_worker_processes(tmp_path):
+    (place := tmp_path / "runbooks").mkdir()
+    environment = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": "default"}  # without the engine, which would refuse a play with no phase
+    done = subprocess.run(command(place, SAME), cwd=ROOT, env=environment, capture_output=True, text=True)
+    assert len(set(re.findall(r"process \d+", done.stdout))) == 2, done.stdout + done.stderr
+
+
 def test_hosts_work_in_parallel_and_a_lost_one_does_not_affect_the_other(tmp_path):
     done = subprocess.run(command(tmp_path, RENDEZVOUS), cwd=ROOT, capture_output=True, text=True)
     recap = re.findall(r"(\w+) +: ok=(\d) .* unreachable=(\d) +failed=(\d)", done.stdout)
