@@ -43,7 +43,7 @@ def test_help_and_unknown_commands(line, code, shown):
         ("site --version", "playbooks/site.yml --version"),
         ("site.yml -i x --check", "playbooks/site.yml -i x --check"),
         ("playbooks/health.yml -h", "playbooks/health.yml -h"),
-        ("run dr_follow.yml --help", "runbooks/dr_follow.yml --help"),
+        ("run dr_follow.yml --version", "runbooks/dr_follow.yml --version"),
         ("runbooks/dr_follow.yml -vi x --", "runbooks/dr_follow.yml -vi x --"),
         ("lab ssh lab-a1 ls -h", "bin/lab ssh lab-a1 ls -h"),
     ],

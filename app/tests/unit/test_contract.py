@@ -67,7 +67,7 @@ def test_every_lua_script_loads_with_a_shebang_and_its_includes_expanded() -> No
         assert script.source.startswith(b"#!lua")
         # The no-writes flag also lets a script run on a replica. So only the scripts that must work on a node that
         # cannot write may have it.
-        reading = path.stem in ("region_compare_page", "region_compare_some")
+        reading = path.stem in ("region_compare_page", "region_compare_some", "region_poll")
         assert (b"no-writes" in script.source.split(b"\n")[0]) == reading
         assert b"-- include" not in script.source
 

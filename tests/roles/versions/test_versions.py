@@ -85,7 +85,7 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
 
 def test_only_declared_settings_become_variables():
     service = {"image": "i", "labels": {}, "deploy": {"resources": {"limits": {"cpus": "1", "memory": "1G"}}}}
-    compose = {"x-service": service, "x-settings": {"LISTEN": "[::]:8000", "DRAIN_SEC": "5"}, "services": {}}
+    compose = {"x-service": service, "x-settings": {"LISTEN": "[::]:8000", "DRAIN_SEC": "5"}, "services": {"app_cp_1": {}}}
     recorded = app_version.app_version(json.dumps(compose))["settings"]
     assert recorded.keys() == {"app_drain_seconds", "app_replicas", "app_cpus", "app_memory_limit"}
 
