@@ -28,7 +28,7 @@ AREAS = {
     "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
     "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
-    f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip switch restore_region",
+    f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip upgrade_armed switch restore_region",
     f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",
     f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
     f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py": "failover distance",
@@ -39,6 +39,7 @@ AREAS = {
     f"{CLI}/deploy {LIB}/inventory {LIB}/vault {LIB}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
     f"{CLI}/lab {LIB}/lab {LIB}/topology.py {LIB}/filters.py lib/bootstrap.py plugins": "newest",
     f"{LIB}/rollout roles/_common roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
+    f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness": "upgrade_armed",
     "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))

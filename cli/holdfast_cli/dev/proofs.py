@@ -64,6 +64,7 @@ GROUPS = {
     "three_sites": on_own_hosts("40 to 80 ms apart: a drill of each site, and the first is replaced", "one_file/test_three_sites", "-x"),
     "upgrade": on_own_hosts("from f06a5c5 and its example inventory to this tree, and back", "one_file/test_upgrade", "-k", "f06a5c5"),
     "upgrade_pip": on_own_hosts("from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"),
+    "upgrade_armed": on_own_hosts("from 76714929, with automatic failover armed, and a rollback", "one_file/test_upgrade_armed", "-x"),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-s", "-x"]),
     "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-s", "-x"]),

@@ -85,12 +85,15 @@ class Installed(Deployer):
 
     def deploys_the_release(self) -> None:
         self.install("78c018f")
+        self.init_two_regions()
+        self.run_cli(*SITE)
+
+    def init_two_regions(self, *options: str) -> None:
         given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
         given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1"]
-        self.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
+        self.run_cli("init", "mine", *given, *options, "--domain=holdfast.test", "--clients=any", "--backups=operations")
         self.set_container_variables(app_rate_limits="unlimited")
         self.set_variables("small", app_replicas=1)
-        self.run_cli(*SITE)
 
     def downgrades(self) -> None:
         self.install("78c018f")
