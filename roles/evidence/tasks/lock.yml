@@ -45,6 +45,7 @@
       -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; the lock also expires after
       {{ evidence_lock_stale_seconds }} s without a heartbeat.
     quiet: true
+  run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next
   vars:
     __evidence_refusals: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken') | map(attribute='lock') }}"
     __evidence_other: "{{ __evidence_refusals | first | default({'holder': '', 'runbook': '', 'since': ''}) }}"

@@ -43,3 +43,4 @@
       {{ __region_absent | join(', ') }} of {{ region }} is down, or lacks Docker or disk space, so its node cannot be promoted. Nothing was changed.
       Fix the host, or add -e without={{ (region_without + __region_absent) | node_names(region_nodes) | join(',') }} to promote the other nodes only.
     quiet: true
+  run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next

@@ -33,3 +33,4 @@
       {{ __restore_region_absent | join(', ') }} is down, or lacks Docker or disk space, so writes that only its node had would be missing. Fix the host, or
       leave its node out with -e without={{ (restore_region_without + __restore_region_absent) | join(',') }}.
     quiet: true
+  run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next

@@ -21,6 +21,7 @@
       was changed. Fix the host, or leave its node out with -e without={{ (restore_region_without + __restore_region_absent) | join(',') }}.
       The node must then be emptied before it returns.
     quiet: true
+  run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next
 
 - name: Find the nodes that an interrupted run has already swapped
   ansible.builtin.stat:

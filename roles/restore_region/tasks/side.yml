@@ -40,6 +40,7 @@
       {{ __restore_region_meant | join(' and ') ~ ' both appear' if __restore_region_meant else 'No region appears' }} to be active, but this runbook needs
       exactly one active region. Nothing was changed. Check `holdfast region status`; if the active region is lost, use runbooks/dr_failover.yml.
     quiet: true
+  run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next
   vars:
     __restore_region_sides: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('restore_region_side', 'defined') }}"
     __restore_region_meant: >-

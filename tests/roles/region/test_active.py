@@ -16,5 +16,6 @@ def test_exactly_one_region_must_be_active(tmp_path, east, west, active):
     _observe, *tasks = load(ROOT / "roles/region/tasks/active.yml")
     show = {"ansible.builtin.debug": {"msg": "ACTIVE {{ inventory_hostname }}"}, "when": "region_is_active"}
     hosts = {"a": host("east", east), "b": host("east", east), "d": host("west", west)}
-    code, output = run(tmp_path, {"hosts": "zones", "roles": ["_common"], "tasks": [*tasks, show]}, hosts)
+    # With one fork, east's hosts fail before west's is checked.
+    code, output = run(tmp_path, {"hosts": "zones", "roles": ["_common"], "tasks": [*tasks, show]}, hosts, "--forks=1")
     assert (code, [name for name in hosts if f"ACTIVE {name}" in output]) == (0 if active else 2, active), output
