@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
+from backed_up import back_up, with_nodes
 from clients import play, wait_until_ready
 from programs import succeeded
 from regions import until
@@ -51,6 +52,7 @@ class Call(http.server.BaseHTTPRequestHandler):
 @pytest.fixture(scope="module")
 def pager(lab) -> Iterator[Pager]:
     wait_until_ready(lab)
+    back_up(lab, with_nodes(lab))  # clears the alerts of a backup that failed while the lab was booting
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with Pager(gateway) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -62,6 +64,7 @@ def pager(lab) -> Iterator[Pager]:
 
 def test_dead_node_sends_one_notification_with_a_runbook_link_and_then_resolves(lab, pager):
     until("a heartbeat", 120, lambda: pager.last_heartbeat)
+    back_up(lab, ["lab-b1"])  # restarts the timer: a backup during the outage would fail and raise UnitFailed
     host = lab.host("lab-b1")
     host.check_output("docker stop db_g2")
     try:

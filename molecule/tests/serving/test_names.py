@@ -245,7 +245,7 @@ def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addre
     finally:
         host.check_output("systemctl start gdnsd")
     assert failed.returncode == 2
-    assert "systemctl status gdnsd" in failed.stdout
+    assert "systemctl start gdnsd" in failed.stdout
     assert seen.returncode == 0, seen.stdout
     fact = seen.stdout.replace("\\", "")
     assert '"answers": false' in fact
