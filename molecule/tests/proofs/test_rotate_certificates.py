@@ -6,6 +6,7 @@ import ssl
 from pathlib import Path
 
 import pytest
+from backed_up import back_up, with_nodes
 from rotations import killed, load, refused, runbook
 from watched import no_new_alerts
 
@@ -62,6 +63,7 @@ def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
 
 
 def test_leaf_certificates_are_renewed_without_restarting_a_container(lab):
+    back_up(lab, with_nodes(lab))  # a backup that failed while the lab booted would raise an alert minutes later
     before, since = all_serials(lab), started(lab)
     with load(lab), no_new_alerts(lab):
         runbook("rotate_certificates", renew="leaves", confirm="leaves")
@@ -124,3 +126,9 @@ def test_drop_stage_rejects_the_old_ca(lab, old_ca):
     assert Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 1 and not (Path(lab.ca_file).parent / "rotation").exists()
     output = ping_with_old_certificate(lab, old_ca)
     assert "NOAUTH" not in output and "unknown ca" in output, output
+
+
+def test_backups_and_audit_logs_are_uploaded_with_the_new_ca(lab):
+    back_up(lab, with_nodes(lab))
+    for name in lab.hosts:
+        lab.host(name).check_output("timeout 120 systemctl start holdfast-logs-archive")

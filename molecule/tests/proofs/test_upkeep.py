@@ -8,6 +8,7 @@ import shlex
 import subprocess
 
 import yaml
+from backed_up import back_up, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
 from regions import runbook, until
 from rotations import load
@@ -80,6 +81,7 @@ def test_upkeep_changes_nothing_while_a_node_is_down(lab):
 
 def test_upkeep_replaces_the_images_and_no_request_fails(lab):
     wait_until_ready(lab)
+    back_up(lab, with_nodes(lab))  # a backup that failed while a node was down would raise an alert minutes later
     until(
         "only reminders are left", 900, lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout)
     )
