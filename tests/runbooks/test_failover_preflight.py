@@ -181,3 +181,25 @@ def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(t
     assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.output
     assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.output
     assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("owner", ["west", "east"])
+def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(tmp_path, credentials, owner):
+    """Fails over to east. `owner` is the region in the guard of db_g2, which is on the second host."""
+    script = f"""#!/bin/sh
+case $2 in
+    db_g1) echo east ;;
+    db_g2) echo {owner} ;;
+    app_cp_1) echo '{{"state": "armed", "claimable": true, "reason": "AGENTS_REASON"}}' ;;
+    *) echo edge app_cp_1 app_ap_1 ;;
+esac
+"""
+    write_program(tmp_path / "docker", script)
+    stage = Stage(tmp_path / "stage", PATH=f"{tmp_path}:{os.environ['PATH']}")
+    use_real_tasks(stage, "region", "auto", "taken_over")
+    use_real_tasks(stage, "drill", "credentials", "route")
+    options = {"drill": True, "fault": "power", "by": "agents", "drills_allowed": True, "region_takeover_seconds": 1}
+    done = stage.run("dr_failover", to="east", **options, **credentials)
+    outcome = done.code, done.records[0]["failed_phase"], "AGENTS_REASON" in done.output
+    assert outcome == ((0, None, False) if owner == "east" else (2, "phase 5 Switch", True)), done.output

@@ -9,8 +9,9 @@
   delay: 1
   failed_when: false  # the next tasks report why the region was not promoted
 
+# The condition must be the same on every host, because only the first one reads the state.
 - name: Explain why nothing took over
-  when: __region_owner.stdout != region
+  when: ansible_play_hosts | map('extract', hostvars, ['__region_owner', 'stdout']) | reject('eq', region) | length > 0
   block:
     - name: Read the state of automatic failover
       ansible.builtin.import_tasks: auto.yml
