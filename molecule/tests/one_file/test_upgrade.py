@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 from backed_up import take_restore_point
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from holdfast_ops import paths
@@ -33,6 +34,8 @@ class Checkout(Deployer):
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
         self.set_container_variables(app_rate_limits="unlimited")
+        released = yaml.safe_load((self.checkout / "inventories/lab/group_vars/all/baseline.yml").read_text())
+        self.set_variables("kernel", baseline_sysctl=released["baseline_sysctl"])  # this release cannot read names with wildcards
         self.set_variables("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
         shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
         (self.home / ".holdfast-vault-password").write_text("the vault password\n")
