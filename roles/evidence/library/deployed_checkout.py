@@ -4,7 +4,7 @@
 Never reports a change, because the record differs for each operator and commit, and affects no service.
 
 Returns:
-    record (dict): The previous description with its time; empty if there is none.
+    record (dict): The previous description with its time, and the token history; empty if there is neither.
 """
 
 from __future__ import annotations
@@ -33,6 +33,12 @@ def read(path: Path) -> dict[str, Any]:
     return record if isinstance(record, dict) and "time" in record else {}
 
 
+def write(path: Path, record: dict[str, Any]) -> None:
+    new = path.with_suffix(".new")
+    new.write_text(json.dumps(record | {"time": time.time()}, indent=1) + "\n")
+    new.replace(path)
+
+
 def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[str]]:
     """Returns the current and the revoked API token hashes after deploying `hashes`. If `hashes` is empty, both stay as they are.
 
@@ -46,13 +52,15 @@ def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[s
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     path = Path(module.params["path"])
+    # The history has its own file so that it survives a downgrade: release 0.2.0 overwrites the record.
+    history_path = path.with_name("deployed-tokens.json")
     record = read(path)
+    if history := read(history_path):
+        record = history | {"time": 0} | record  # without a description, this host must not count as the latest deployment
     if module.params["checkout"] and not module.check_mode:
         path.parent.mkdir(mode=0o755, exist_ok=True)
-        new = path.with_suffix(".new")
-        history = token_history(record, module.params["tokens"])
-        new.write_text(json.dumps(module.params["checkout"] | history | {"time": time.time()}, indent=1) + "\n")
-        new.replace(path)
+        write(history_path, token_history(record, module.params["tokens"]))
+        write(path, module.params["checkout"])
     module.exit_json(changed=False, record=record)
 
 

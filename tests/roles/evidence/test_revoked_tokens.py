@@ -32,12 +32,13 @@ def run(place, file="site.yml"):
     return playbook(place / file, "-i", place / "prod", "-e", REASON, "-econfirm=east", "-eticks=0", "-eaccept_stale_checkout=true")
 
 
-def test_hosts_remember_a_revocation_without_git(place):
+def test_hosts_remember_a_revocation_without_git_and_through_a_downgrade(place):
     for names in ("ab", "a"):
         store(place, names)
         succeeded(run(place))
     store(place, "ab")
     shutil.rmtree(place / "locks/one")  # simulate a replaced host, which has no record of the revocation
+    (place / "locks/two/deployed.json").write_text('{"source": "anna", "commit": "", "time": 1}')  # release 0.2.0 overwrites this file
     refused = run(place)
     assert refused.returncode == 2 and "token revoke b" in refused.stdout, refused.stdout
     (place / VAULT).with_name("kept.yml").write_text(re.findall("`(reinstated_tokens.*?)`", refused.stdout)[0])
