@@ -65,7 +65,7 @@ def commands() -> Names:
     yield from options("bin/drills", parser_of(drills.main, ["--help"], ""))
     yield from options("holdfast-deploy site", parser_of(site.understood, []))
     yield from options("holdfast-deploy token", parser_of(tokens.main, "", ["--help"]))
-    for name in ("", "init", "upkeep", "move-state", "kit", "fetch-inventory"):
+    for name in ("", "init", "upkeep", "report", "move-state", "kit", "fetch-inventory"):
         sys.argv[1:] = [*name.split(), "--help"]
         yield from options(f"holdfast-deploy {name}".strip(), parser_of(deploy.main, prog=name))
 
@@ -91,6 +91,8 @@ def variables() -> Names:
             for name, option in spec.get("options", {}).items():
                 short = name.removeprefix(f"{role.name}_")
                 yield f"role {role.name}", [short, *(f"{short}.{key}" for key in option.get("options", ()))]
+    for path in ROOT.glob("roles/*/meta/outputs.yml"):
+        yield "role outputs", load(path)
     for path in ROOT.glob("playbooks/group_vars/*.yml"):
         yield "inventory", load(path)
 
@@ -129,7 +131,7 @@ def routes() -> Names:
 
     yield "error codes", (f"{error.code}={error.status}" for error in ALL_ERRORS)
     for mode in ("cp", "ap"):
-        spec = document(mode, 2)
+        spec = document(mode, 2, tfstate=True)
         for path, methods in spec["paths"].items():
             shared = methods.get("parameters", [])
             for method in methods.keys() - {"parameters"}:
