@@ -37,8 +37,8 @@
   ansible.builtin.copy:
     content: "replica\n"
     dest: "/etc/holdfast/redis/{{ item.item.name }}/role"
-    owner: root
-    group: root
+    owner: "10002"
+    group: "10002"
     mode: "0644"
   delegate_to: "{{ __redis_node_namesakes[item.item.name].host }}"
   loop: "{{ __redis_node_swapped.results | default([]) | select('changed') }}"
