@@ -22,6 +22,7 @@
       to: {type: timestamp, required: true, help: "the point in time, such as 2026-05-01T10:14:59Z"}
       write: {type: boolean, help: "write back the values that differ, using the operator's token"}
       max_keys: {metavar: <number>, help: "refuse if more keys match (default: 100)"}
+      without: {metavar: "<node or host>,...", help: leave out nodes that are lost}
       restore_from: {type: keyword, choices: [host, repository], help: "repository ignores the local backups (default: host)"}
       confirm: {metavar: <key or prefix>, help: skip the prompt for write=yes}
   tasks:
