@@ -56,10 +56,14 @@ def heal(report: Report, lab: hosts.Lab) -> str:
 
 
 def wait_until_healthy(lab: hosts.Lab) -> None:
-    """Wait until `holdfast health` passes on every zone's host."""
+    """Wait until a backup and `holdfast health` pass on every zone's host.
+
+    A snapshot's last backup is old, and the first one after booting can fail. Either would raise an alert minutes later.
+    """
+    check = "systemctl start --all 'holdfast-backup@*.service' && holdfast health"
     deadline = time.monotonic() + HEALTHY_SECONDS
     for host in filter(lambda host: host.serves, lab.hosts):
-        while (done := hosts.docker("exec", host.name, "holdfast", "health")).returncode != 0:
+        while (done := hosts.docker("exec", host.name, "sh", "-c", check)).returncode != 0:
             if time.monotonic() > deadline:
                 raise Problem.of(f"{host.name} is not healthy after {HEALTHY_SECONDS} s", done, f"{LAB} repairs the lab")
             time.sleep(2)

@@ -1,13 +1,11 @@
 """A changed setting reaches every instance of the service while clients write and read."""
 
-from backed_up import back_up, with_nodes
 from clients import play
 from rotations import load
 from watched import no_new_alerts
 
 
 def test_deploy_fails_no_request_and_raises_no_alert(lab):
-    back_up(lab, with_nodes(lab))  # a backup that failed while the lab booted would raise an alert minutes later
     instances = "docker ps --filter name=^app_ --format '{{.ID}}' | sort"
     before = {name: set(lab.host(name).check_output(instances).split()) for name in lab.serving}
     try:

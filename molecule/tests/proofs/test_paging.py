@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from backed_up import back_up, with_nodes
+from backed_up import back_up
 from clients import play, wait_until_ready
 from programs import succeeded
 from regions import until
@@ -52,7 +52,6 @@ class Call(http.server.BaseHTTPRequestHandler):
 @pytest.fixture(scope="module")
 def pager(lab) -> Iterator[Pager]:
     wait_until_ready(lab)
-    back_up(lab, with_nodes(lab))  # clears the alerts of a backup that failed while the lab was booting
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with Pager(gateway) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

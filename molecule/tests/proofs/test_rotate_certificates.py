@@ -63,7 +63,6 @@ def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
 
 
 def test_leaf_certificates_are_renewed_without_restarting_a_container(lab):
-    back_up(lab, with_nodes(lab))  # a backup that failed while the lab booted would raise an alert minutes later
     before, since = all_serials(lab), started(lab)
     with load(lab), no_new_alerts(lab):
         runbook("rotate_certificates", renew="leaves", confirm="leaves")
