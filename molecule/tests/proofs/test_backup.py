@@ -10,7 +10,7 @@ import time
 import uuid
 
 import pytest
-from backed_up import ACCESS, nodes, with_nodes, write_and_back_up
+from backed_up import ACCESS, back_up, nodes, with_nodes, write_and_back_up
 from clients import ROOT, play
 from period_report import reported_runs
 from regions import runbook
@@ -69,7 +69,12 @@ def ops(lab):
 
 @pytest.fixture(scope="module")
 def backed_up(lab):
+    """A drill compares only the keys of the last census, and the lab took its daily one while it was empty."""
     write_and_back_up(lab)
+    for name in lab.serving:
+        [node] = nodes(host := lab.host(name))
+        host.check_output(f"holdfast backup collect {node} --data /srv/holdfast/redis/{node} --store /srv/holdfast/backup/{node} --census")
+    back_up(lab, lab.serving)
 
 
 def test_a_second_run_changes_nothing_and_check_mode_works(backed_up):

@@ -21,6 +21,11 @@ def docker(*arguments: str) -> None:
     subprocess.run(["docker", *arguments], check=True, capture_output=True)
 
 
+def has_booted(host_name: str) -> bool:
+    check = "systemctl is-active ssh && docker exec app_cp_1 true"
+    return subprocess.run(["docker", "exec", host_name, "sh", "-c", check], capture_output=True).returncode == 0
+
+
 def passed(name: str, **variables: object) -> str:
     done, record = runbook(name, **variables)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
@@ -121,6 +126,7 @@ def test_open_region_restores_service_after_a_total_power_loss(lab):
     lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data="there", timeout=5).raise_for_status()
     docker("kill", *EAST, "lab-dr1")
     docker("start", *EAST)
+    until("east's hosts have booted", 180, lambda: all(map(has_booted, EAST)))
     until("health says so", 120, lambda: "NoRegionServes" in health(lab, "lab-a1"))
     assert "runbooks/open_region.yml" in health(lab, "lab-a1")["NoRegionServes"]["next"]
     done, _ = runbook("open_region", to="east", confirm="east")
