@@ -108,6 +108,12 @@ def test_a_write_on_the_socket_is_audited_with_the_address_that_the_edge_saw(zon
     assert [entry["client"] for entry in zone.commits() if entry["key"] == f"size{size}"] == ["127.0.0.7"]
 
 
+@pytest.mark.parametrize(("token", "status"), [("boss", 413), ("wrong", 401)])
+def test_a_client_that_is_still_uploading_gets_its_rejection(zone, token, status):
+    for _ in range(3):
+        assert zone.request("POST", "/write/large", b"v" * (8 << 20), token).status == status
+
+
 def test_a_draining_instance_still_accepts_on_its_socket(shared, tmp_path):
     app = shared.run("serve", LISTEN_SOCKET=str(tmp_path / "s"), DRAIN_SEC="20")
     wait_for("the instance is ready", app.ready)

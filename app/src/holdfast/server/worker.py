@@ -52,6 +52,8 @@ from .master import Master, handle_sigterm_early, listen_on_socket
 
 #: Must exceed the edge's idle timeout, or the edge would reuse connections that are being closed.
 KEEPALIVE_SEC = 75
+#: How much of a rejected upload is discarded before disconnecting, and for how long.
+LINGER_BYTES, LINGER_SEC = 8 << 20, 2.0
 #: The time allowed to send one request, and again to read its response.
 REQUEST_SEC = 30
 #: The longest request line, in bytes. It fits a percent-encoded 512-byte key and a short value. Longer values go in the
@@ -214,15 +216,19 @@ class Worker(GeventWorker):  # type: ignore[misc]
         """Serve one request with gunicorn's parser and Flask. Returns the same as ``_fast``."""
         parser = RequestParser(self.cfg, connection, addr)
         parser.unreader.unread(data)
-        request = None
+        request, keep_alive = None, True
         try:
             request = next(parser)
             # Allow time to receive the body, query the nodes and send the response.
             connection.until = time.monotonic() + 2 * REQUEST_SEC + self.app.settings.network_timeout_sec
-            self.handle_request(name, request, connection, addr)
+            try:
+                self.handle_request(name, request, connection, addr)
+            except StopIteration:  # gunicorn's signal to close the connection, as after every write from the edge
+                keep_alive = False
             # Discard the unread body of a rejected request. Disconnect if it is too large or too slow.
+            # Do so even before closing: if HAProxy fails to send the body, it leaves its client's upload hanging.
             if not parser.finish_body(time.monotonic() + 1.0, 2 * self.app.settings.max_value_bytes):
-                _linger(connection.socket)
+                _linger(connection)
                 return b"", False
         except (StopIteration, http_errors.NoMoreData):
             return b"", False
@@ -231,7 +237,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         except Exception as error:
             self.handle_error(request, connection.socket, addr, error)
             return b"", False
-        return parser.unreader.take_buffered(), True
+        return parser.unreader.take_buffered(), keep_alive
 
     def handle_exit(self, sig: int, frame: Any) -> None:
         if self._draining:
@@ -276,10 +282,10 @@ def _cheapen_metrics() -> None:
 def _linger(client: Any) -> None:
     """Briefly drain a client that is still sending, so that it sees the response instead of a TCP reset."""
     client.shutdown(socket.SHUT_WR)
-    with gevent.Timeout(1.0, False):
-        for _ in range(64):
-            if not client.recv(65536):
-                break
+    left = LINGER_BYTES
+    with gevent.Timeout(LINGER_SEC, False):
+        while left > 0 and (data := client.recv(65536)):
+            left -= len(data)
 
 
 _STATUS_LINES = {s.value: f"HTTP/1.1 {s.value} {s.phrase.upper()}\r\n".encode() for s in HTTPStatus}
