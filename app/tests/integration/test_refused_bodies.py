@@ -11,7 +11,7 @@ import pytest
 from cluster import TOKENS, App, Cluster
 
 MIB = 1024 * 1024
-#: The most bytes that a client can send before it is cut off. This covers twice the largest value, the 4 MiB that the
+#: The most bytes that a client can send before it is cut off. This covers twice the largest value, the 8 MiB that the
 #: server discards before closing, and the kernel's buffers.
 BOUND = 24 * MIB
 OFFERED = 64 * MIB
