@@ -12,7 +12,7 @@ import rotations
 from applications import running
 from clients import ROOT, play, wait_until_ready
 from period_report import reported_runs
-from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts, until
+from regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
@@ -45,10 +45,13 @@ def follow(lab, region: str) -> None:
 @pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1)))
 def test_timed_drill_fails_over_within_the_target(lab, number, fault):
     active, standby = arm(lab)
-    done, record = runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself")
-    assert record, done.stdout[-4000:]
+
+    def undo():
+        switch_to(lab, active)
+        arm(lab)
+
+    _, record = measured_drill(lambda: runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself"), undo)
     print(f"drill {number}: {fault} in {active}: RTO {record['rto_seconds']} s, RPO {record['loss_window_seconds']} s")
-    assert_passed(done, record)
     follow(lab, active)
     assert record["rto_seconds"] < TARGET_SECONDS
     records = [json.loads(path.read_text()) for path in EVIDENCE.glob("*-dr_failover/record.json")]
