@@ -91,6 +91,10 @@
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'accept' and not ansible_check_mode
 
+    - name: Update the audit log archive's CA certificates
+      ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
+      when: step == 'accept' and not ansible_check_mode and logs_archive_wanted | bool
+
 - name: "5 Switch: issue new certificates"
   hosts: zones:operations
   become: true
@@ -154,6 +158,10 @@
     - name: Reload the services
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'drop' and not ansible_check_mode
+
+    - name: Update the audit log archive's CA certificates
+      ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
+      when: step == 'drop' and not ansible_check_mode and logs_archive_wanted | bool
 
 - name: "8 Close: release the lock"
   hosts: zones:operations

@@ -170,7 +170,6 @@ pki_roles: >-
   {{ ([{'role': 'redis_node'}, {'role': 'edge'}] if 'zones' in group_names else []) + ([{'role': 'registry'}] if 'operations' in group_names else [])
      + [{'role': 'docker_engine'}] + ([{'role': 'backup'}] if 'zones' in group_names and backup_wanted | bool else [])
      + ([{'role': 'backup', 'tasks_from': 'server'}] if 'operations' in group_names and backup_server_wanted | bool else [])
-     + ([{'role': 'backup', 'tasks_from': 'log_repository'}] if logs_archive_wanted | bool else [])
      + ([{'role': 'witness'}] if witness_here else []) + monitor_pki_roles + name_server_pki_roles | default([]) }}
 pki_endpoints: >-
   {{ (pki_edge_endpoints + pki_node_endpoints if 'zones' in group_names else []) + (operations_endpoints if 'operations' in group_names else [])

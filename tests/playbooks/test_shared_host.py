@@ -45,12 +45,6 @@ def test_the_shared_host_gets_both_sets_of_ports_certificates_and_roles(hosts):
     assert shared["rotation_roles"] == ["redis_node", "app", "registry", "docker_engine"]
 
 
-def test_a_ca_rotation_reaches_the_audit_log_archive_after_the_backup_server(hosts):
-    archive, server = ({"role": "backup", "tasks_from": name} for name in ("log_repository", "server"))
-    assert all(archive in host["pki_roles"] for host in hosts.values())
-    assert hosts[SHARED]["pki_roles"].index(server) < hosts[SHARED]["pki_roles"].index(archive)
-
-
 def test_the_shared_host_is_monitored_once(hosts):
     assert len(named(hosts[SHARED]["monitoring_hosts"])) == 6
 
