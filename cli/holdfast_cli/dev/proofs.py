@@ -29,7 +29,7 @@ def with_witness(about: str, *commands: list[str]) -> Group:
 
 
 def automatic(selected: str) -> list[str]:
-    return [*proof("automatic_failover"), "-s", "-x", "-k", selected]
+    return [*proof("automatic_failover"), "-x", "-k", selected]
 
 
 def on_own_hosts(about: str, file: str, *options: str) -> Group:
@@ -37,17 +37,18 @@ def on_own_hosts(about: str, file: str, *options: str) -> Group:
 
 
 def proof(*names: str) -> list[str]:
-    return pytest(*(f"molecule/tests/proofs/test_{name}.py" for name in names))
+    """Output is not captured, so that the log has the measurements of passing tests."""
+    return pytest("-s", *(f"molecule/tests/proofs/test_{name}.py" for name in names))
 
 
 def long(*arguments: str) -> list[str]:
-    return pytest("-m", "long", *arguments)
+    return pytest("-s", "-m", "long", *arguments)
 
 
 GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
-    "client": Group("export and import of 250,000 keys in constant memory; installation with pip", [long("-s", "tests/client")]),
+    "client": Group("export and import of 250,000 keys in constant memory; installation with pip", [long("tests/client")]),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
     "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
@@ -66,8 +67,8 @@ GROUPS = {
     "upgrade_pip": on_own_hosts("from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"),
     "upgrade_armed": on_own_hosts("from 76714929, with automatic failover armed, and a rollback", "one_file/test_upgrade_armed", "-x"),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
-    "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-s", "-x"]),
-    "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-s", "-x"]),
+    "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-x"]),
+    "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
     "zone_loss": on_new_lab(
@@ -79,16 +80,16 @@ GROUPS = {
     ),
     "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
     "distance": with_witness(
-        "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-s", "-x"]
+        "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-x"]
     ),
-    "switchover": on_new_lab("the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-s", "-x"]),
-    "second_faults": with_witness("disaster runbooks while another component is broken", [*proof("second_faults"), "-s"]),
+    "switchover": on_new_lab("the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-x"]),
+    "second_faults": with_witness("disaster runbooks while another component is broken", proof("second_faults")),
     "auto_drills": with_witness("automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]),
     "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")),
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")),
     "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
     "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
-    "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", [*proof("checklist"), "-s"]),
+    "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", proof("checklist")),
     "repair": on_new_lab("heal_data, find_slow, open_region", proof("repair_runbooks")),
     "backup": on_new_lab("backups on the operations host, SFTP and S3", proof("backup", "backup_elsewhere")),
     "restore_node": on_new_lab("restoring a node under load", proof("restore")),
@@ -96,11 +97,11 @@ GROUPS = {
     "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
     "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
     "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
-    "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-s", "-x"]),
+    "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-x"]),
     "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
     "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
-    "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-s", "-x"]),
-    "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-s", "-x"]),
+    "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-x"]),
+    "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-x"]),
 }
 #: Group names from earlier releases, mapped to the group that they were merged into.
 ALIASES = {"more_zones": "change_zones", "fewer_zones": "change_zones"}
