@@ -4,7 +4,7 @@
 #   rotation; it revokes nothing, so the old certificates stay valid until they expire. Expiring certificates renew themselves.
 # When not to use: any host is down, or for a certificate that you supplied to the edge (roles/edge/README.md).
 # Impact: none, if clients trust the new CA before stage=use. Open connections keep their old certificates.
-# Duration: about half a minute per host and stage.
+# Duration: about a minute per host and stage.
 # Rollback: rotate_certificates.yml (rotate again)
 # Command: holdfast-deploy run rotate_certificates -i INVENTORY -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
 - name: "1 Open: check arguments"
