@@ -37,11 +37,11 @@ def fingerprint(patterns: list[str]) -> str:
     """Hashes the paths, contents and modification times of the matching files.
 
     The times reveal a package that was purged and reinstalled: its daemon runs with the defaults, even if the files were since rewritten
-    with the same content.
+    with the same content. They are whole seconds, because a host restored from an image or a tar archive keeps no more.
     """
     digest = hashlib.sha256()
     for path in sorted(Path(name) for pattern in patterns for name in glob.glob(pattern)):
-        digest.update(f"{path} {path.stat().st_mtime_ns}\n".encode() + path.read_bytes())
+        digest.update(f"{path} {int(path.stat().st_mtime)}\n".encode() + path.read_bytes())
     return digest.hexdigest()
 
 

@@ -1,5 +1,6 @@
 """When the role restarts or reloads a real Alertmanager, and that it is running afterwards."""
 
+import os
 import socket
 
 import pytest
@@ -39,6 +40,17 @@ def test_a_new_ca_restarts_alertmanager_and_a_new_config_reloads_it(alertmanager
     assert apply(alertmanager) == "reload" and alertmanager.pid == pid
     (alertmanager.place / "ca.pem").write_text("new")
     assert apply(alertmanager) == "restart" and alertmanager.pid != pid
+
+
+def test_a_rewritten_file_counts_as_changed_but_one_restored_from_an_image_does_not(tmp_path):
+    file = tmp_path / "options"
+    file.write_text("same")
+
+    def modified_at(seconds):
+        os.utime(file, (seconds, seconds))
+        return daemon.fingerprint([str(file)])
+
+    assert modified_at(1000.75) == modified_at(1000) != modified_at(1001)
 
 
 def test_a_reload_does_not_kill_an_alertmanager_that_is_still_starting(alertmanager):
