@@ -202,7 +202,12 @@ class ConditionalPromotedWorld(ConditionalWorld):
             node.collection = (node.collection[0], node.guard.incarnation, False)
         for key in self.keys:
             held = (node.registers.get(key, EMPTY) for node in self.nodes.values())
-            self.left[key] = max(held, key=lambda register: register.tag)
+            left = self.left[key] = max(held, key=lambda register: register.tag)
+            version = kinds.parse(left.kind).version(left.tag)
+            if self.how != "planned move" and self.versions.get(left.value, version) != version:
+                # Only an earlier attempt of an acknowledged write survived. The checker identifies a version by its
+                # value, so clients must forget the version that was lost.
+                del self.versions[left.value], self.known[key]
 
     def _histories(self, key: str) -> list[list[Op]]:
         history, promoted_at, left = self.history[key], self.promoted_at, self.left[key]
