@@ -23,7 +23,7 @@ CHANGING = frozenset(FIVE[3:])
 LAST_RESORT = "left to repair --all --confirm"
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
-    "two nodes at once": (59, 500),
+    "two nodes at once": (33, 500),
     "next node before the keys are level": (59, 500),
     "collected beside a new node": (78, 500),
 }

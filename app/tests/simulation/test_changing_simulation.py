@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from types import SimpleNamespace
 
 import pytest
@@ -11,6 +12,7 @@ from events import Events
 from nodes import SimNode
 from seeds import WANTED, explain, find_violation, run_seeds
 
+from holdfast.cp.contract import NotDone
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import SwapGuard
@@ -66,3 +68,20 @@ def test_only_one_of_two_concurrent_membership_switches_gets_a_majority(controls
                 nodes[node].execute(moves[node], "repair")
             books[-1].learn(node, nodes[node].guard)
     assert sum(bool(book.voters()) for book in books) == serving
+
+
+@pytest.mark.parametrize("reached", [(2, 2), (1, 2), (2, 1, 2)])
+def test_a_claim_that_repeatedly_reaches_only_some_nodes_is_completed_later(reached) -> None:
+    """If each retry raised the epoch again, two of four nodes would fall too far behind to vote or to be repaired."""
+    events = Events(0, False)
+    guards = {n: Guard(MEMBER, REGION, n, 1, 1, n, recorded(FIVE[:4])) for n in FIVE[:4]}
+    nodes = {n: SimNode(n, guards.get(n), events, frozenset()) for n in FIVE}
+    operator = SimpleNamespace(name="repair", events=events, controls=())
+    steps = SimChange(Goal(REGION, FIVE, CHANGING, frozenset(FIVE)), operator).steps()
+    requests, attempts = next(steps), iter(reached)
+    with contextlib.suppress(StopIteration):
+        while True:
+            up = FIVE[: next(attempts, 5)] if any(isinstance(one, SwapGuard) for _, one in requests) else FIVE
+            lost = NotDone("timeout", False)
+            requests = steps.send([nodes[n].execute(one, "repair") if n in up else lost for n, one in requests])
+    assert {(node.guard.state, node.guard.nodes) for node in nodes.values()} == {(MEMBER, recorded(FIVE))}

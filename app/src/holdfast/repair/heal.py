@@ -71,6 +71,7 @@ from .plan import (
     Page,
     Progress,
     Promise,
+    Round,
     Rows,
     StepReply,
     Steps,
@@ -167,6 +168,15 @@ def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> S
     raise Stopped(Code.UNREACHABLE, f"{target}: unreachable")
 
 
+def finish_raise(voters: dict[str, Guard]) -> Round:
+    """The requests that complete an interrupted raise of the membership epoch, if there was one.
+
+    They must succeed before another raise starts, because a node that is two epochs behind is no longer valid.
+    """
+    top = max(g.membership_epoch for g in voters.values())
+    return [(n, SwapGuard(g, replace(g, membership_epoch=top))) for n, g in voters.items() if g.membership_epoch < top]
+
+
 def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozenset[str]) -> Steps[int]:
     """Step 2: raise the membership epoch on a majority of ``names``, and return the new epoch.
 
@@ -181,9 +191,8 @@ def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozen
         top = max(g.membership_epoch for g in voters.values())
         if goal and sum(g.membership_epoch >= goal for g in voters.values()) >= majority(names):
             return goal
-        behind = {n: g for n, g in voters.items() if g.membership_epoch < top}
-        if behind:  # finish an interrupted raise first, so that no node is ever two epochs behind
-            yield [(n, SwapGuard(g, replace(g, membership_epoch=top))) for n, g in behind.items()]
+        if swaps := finish_raise(voters):
+            yield swaps
             continue
         goal = goal or top + 1
         if top >= goal:

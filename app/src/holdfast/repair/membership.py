@@ -33,7 +33,7 @@ from dataclasses import dataclass, replace
 
 from ..cp.contract import NotDone
 from ..nodes.guard import LEFT, MEMBER, Guard, membership_matches, recorded, recorded_by
-from .heal import ATTEMPTS, fill, move
+from .heal import ATTEMPTS, fill, finish_raise, move
 from .plan import (
     Code,
     Done,
@@ -160,6 +160,9 @@ class Change(ABC):
             voters = valid(states, members, self.goal.region, frozenset())
             if non_voting := [n for n in members if n not in voters and n not in self.goal.without]:
                 raise Stopped(Code.NO_MAJORITY, f"{', '.join(non_voting)}: not voting; run this again to repair it")
+            if swaps := finish_raise(voters):
+                yield swaps
+                continue
             epoch = max(g.membership_epoch for g in voters.values()) + 1
             guards = {
                 n: replace(voters[n], membership_epoch=epoch, nodes=recorded(members)) for n in members if n in voters
