@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import subprocess
 from collections.abc import Iterator
 
@@ -87,3 +88,11 @@ def test_a_dead_node_is_reported_as_not_responding(cluster: Cluster, proxy: Prox
     output = slow(cluster, proxy, SECONDS)
     [row] = [line for line in output.splitlines() if line.split()[:2] == ["node", "db_g3"]]
     assert row.endswith("not measured  not responding")
+
+
+def test_a_hung_node_is_reported_as_slow(cluster: Cluster, proxy: Proxy) -> None:
+    cluster.nodes["db_g3"].signal(signal.SIGSTOP)
+    try:
+        assert "The node db_g3 is slow" in slow(cluster, proxy, SECONDS)
+    finally:
+        cluster.nodes["db_g3"].signal(signal.SIGCONT)

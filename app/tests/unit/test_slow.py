@@ -82,6 +82,13 @@ def test_the_root_cause_of_the_latency_is_named(changed: dict[str, Any], out: st
     assert f"runbooks/find_slow.yml -i inventories/<env> -e out={out} -e '{{reason: " in verdict.next
 
 
+@pytest.mark.parametrize(("sync_ms", "kind"), [(80, "node"), (400, "disk")])
+def test_a_hung_node_is_blamed_unless_its_disk_is_slow_enough_to_explain_it(sync_ms, kind):
+    hung = {"reads": host("a1").reads | {"db_g2": took(2500)}}
+    verdict = diagnose(parts(region(a1=hung, c1=hung, b1=hung | {"nodes": {"db_g2": {"sync": sync_ms}}})))
+    assert (verdict.slow.kind, verdict.out) == (kind, "b1/db_g2")
+
+
 def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
     """A network path counts as slow only if the hosts at both ends measure it as slow."""
     there = {n: {"ways": host(n).ways | {"db_g1": took(125)}} for n in ("b1", "c1")}

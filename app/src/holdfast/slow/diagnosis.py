@@ -46,14 +46,17 @@ class Verdict:
 
 
 def diagnose(parts: Sequence[Component], round_trip_ms: int = 0) -> Verdict:
-    """Blame the component earliest in CAUSES among those that account for at least half of the largest delay."""
+    """Blame the component earliest in CAUSES among those that account for at least half of the largest delay.
+
+    That delay is capped at LIMIT_MS, because queueing and timeouts magnify a cause without bound.
+    """
     outliers = [
         (part, others) for part in parts if part.kind in CAUSES and (others := _peer_median(part, parts)) is not None
     ]
     outliers = [(part, others) for part, others in outliers if _stands_out(part, others, round_trip_ms)]
     if not outliers:
         return _without_culprit(parts, LIMIT_MS + ROUND_TRIPS[CP] * round_trip_ms)
-    longest = max(_figure(part) - others for part, others in outliers)
+    longest = min(LIMIT_MS, max(_figure(part) - others for part, others in outliers))
     causes = [(part, others) for part, others in outliers if _figure(part) - others >= longest / 2]
     slow, others = min(causes, key=lambda one: (CAUSES.index(one[0].kind), -_figure(one[0])))
     name = slow.name.removesuffix("/edge") if slow.kind == EDGE else slow.name

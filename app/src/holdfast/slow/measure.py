@@ -52,6 +52,10 @@ def measure_host(
         after = dict(zip(replicas, pool.map(_metrics, replicas.values()), strict=True))
         seen_by_edge, ready = readings.edge(_metrics(edge) if edge else "")
         took = time.monotonic() - started
+    for name, status in statuses.items():
+        # A node that times out behind a working network path is hung or starved: its latency is at least the timeout.
+        if status.reason == "timeout" and connect_times[name].get("lost") == 0:
+            read_times[name] = summarize_times([1000 * TIMEOUT_SEC])
     side = RegionView(
         node_settings.region,
         statuses,
