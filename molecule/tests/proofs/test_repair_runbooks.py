@@ -102,6 +102,7 @@ def test_slow_node_is_identified_stopped_and_restarted(lab):
     try:
         output = passed("find_slow")
         assert f"The node {part} is slow" in output and f"-e out={part}" in output, output[-6000:]
+        assert " requests, p50 " in output, "the app instances must be measured while the probe is running"
     finally:
         host.check_output("docker update --cpus 1 db_g2")
     with load(lab):

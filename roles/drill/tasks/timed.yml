@@ -1,8 +1,14 @@
 # Sets drill_client_timings to the `holdfast probe report` of the probe from times.yml. It is empty if no probe ran.
-- name: Wait for the probe to finish
+- name: Stop the probe
   ansible.builtin.shell:
     cmd: |
-      for _ in $(seq 200); do kill -0 "$(cat {{ __drill_times_file | quote }}.pid)" 2>/dev/null || break; sleep 0.1; done
+      log={{ __drill_times_file | quote }}
+      pid=$(cat "$log.pid")
+      running() { kill -0 "$pid" 2>/dev/null; }
+      # 300 records are five seconds of requests.
+      for _ in $(seq 200); do running && [ -z "$(sed -n 300p "$log" 2>/dev/null)" ] || break; sleep 0.1; done
+      kill "$pid" 2>/dev/null
+      for _ in $(seq 200); do running || break; sleep 0.1; done
       {{ (__drill_python + ['probe', 'report', __drill_times_file, '--json']) | map('quote') | join(' ') }} || {
         tail -n 1 {{ (drill_directory ~ '/times.log') | quote }} >&2
         exit 2

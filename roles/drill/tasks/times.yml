@@ -1,9 +1,10 @@
-# Starts a short background probe that reads and writes through DNS. timed.yml collects its results.
-- name: Start a five-second probe
+# Starts a background probe that reads and writes through DNS until timed.yml stops it, or for a minute at most. It must outlast the hosts'
+# own measurements, which a slow host delays: without requests, a slow part can look fast.
+- name: Start a short probe
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_times_file | quote }}
-      nohup setsid {{ (__drill_run + ['--rate=10', '--read-rate=20', '--duration=5', '--out=' ~ __drill_times_file]) | map('quote') | join(' ') }} \
+      nohup setsid {{ (__drill_run + ['--rate=10', '--read-rate=20', '--duration=60', '--out=' ~ __drill_times_file]) | map('quote') | join(' ') }} \
         > {{ (drill_directory ~ '/times.log') | quote }} 2>&1 < /dev/null &
       echo $! > {{ __drill_times_file | quote }}.pid
     executable: /bin/bash
