@@ -67,7 +67,7 @@ argument_specs:
       dns_failover_check_interval_seconds:
         type: int
         default: 1
-        description: Interval between health checks of each edge and mode. Two consecutive results change its state.
+        description: Interval between health checks of each edge and mode. Two consecutive results normally change its state.
       dns_failover_check_timeout_seconds:
         type: int
         default: 2

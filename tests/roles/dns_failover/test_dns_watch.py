@@ -4,6 +4,7 @@ import asyncio
 import ssl
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from authority import Authority, pem
@@ -43,6 +44,41 @@ def verdicts(checks: str) -> str:
 )
 def test_two_consecutive_checks_change_the_state(checks, expected):
     assert verdicts(checks) == expected
+
+
+@pytest.mark.parametrize(
+    ("checks", "expected"),
+    [
+        (["1fff", "0011", "0011"], ["UDDD", "DDUU", "DDUU"]),  # a switchover: the new region's edges come up together
+        (["1111", "0011"], ["UUUU", "DDDU"]),
+        (["01000"], ["DUUDD"]),
+    ],
+)
+def test_one_passed_check_suffices_only_while_all_edges_are_down(tmp_path, monkeypatch, checks, expected):
+    """Each string is one edge's results, in the notation of `verdicts`."""
+    rounds, barrier = [], asyncio.Barrier(len(checks))
+
+    def scripted(number, results):
+        reasons = ({"1": "", "0": "refused", "f": MODULE.FENCED}[result] for result in results)
+        return SimpleNamespace(address=f"127.0.0.{number}", health=MODULE.Judge(), check=lambda: asyncio.sleep(0, next(reasons)))
+
+    async def next_round(_started, _interval):
+        if await barrier.wait() == len(checks) - 1:
+            rounds.append([line.split()[-1][0] for line in (tmp_path / "cp").read_text().splitlines()])
+        if len(rounds) == len(checks[0]):
+            raise asyncio.CancelledError
+
+    async def run():
+        targets = [scripted(number, results) for number, results in enumerate(checks, 1)]
+        async with asyncio.TaskGroup() as group:
+            for target in targets:
+                group.create_task(MODULE.watch("cp", targets, target, 1))
+
+    monkeypatch.setattr(MODULE, "STATES", tmp_path)
+    monkeypatch.setattr(MODULE, "STALLS_FORGIVEN", 0)
+    monkeypatch.setattr(MODULE, "next_round", next_round)
+    asyncio.run(run())
+    assert ["".join(states) for states in zip(*rounds, strict=True)] == expected
 
 
 @pytest.mark.parametrize("check_goes_on", [False, True])
