@@ -306,7 +306,7 @@ runbook open_region: accept_data_loss accept_unfenced confirm dns_failover_epoch
 runbook recover: confirm dns_failover_epoch reason restore_from take_over_lock to without
 runbook replace_host: confirm host reason take_over_lock
 runbook restore_drill: confirm host node reason take_over_lock to
-runbook restore_key: confirm key max_keys mode prefix reason restore_from take_over_lock to write
+runbook restore_key: confirm key max_keys mode prefix reason restore_from take_over_lock to write without
 runbook restore_node: confirm drill host node reason restore_from take_over_lock to undo
 runbook restore_region: abandon accept_unseen confirm reason restore_from take_over_lock to undo without
 runbook roll_back: confirm reason rollout_hosts_at_once take_over_lock to
