@@ -23,6 +23,9 @@ ARGUMENT_SPEC = {
 
 
 def check(directory: str, timeout_seconds: float) -> tuple[str, list[str]]:
+    # Taking the lock creates a custom directory. The default one is missing only if the host was never deployed.
+    if directory != "/etc/holdfast" and not os.path.exists(directory):
+        directory = os.path.dirname(directory)
     try:
         with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
             os.posix_fallocate(file.fileno(), 0, 65536)

@@ -32,6 +32,11 @@ def test_a_frozen_host_and_hosts_without_docker_or_a_writable_disk_are_dropped(t
             silent.accept()
 
 
+def test_a_custom_lock_directory_need_not_exist_if_it_can_be_created(tmp_path):
+    left, output = survivors(tmp_path, good={"evidence_lock_file": f"{tmp_path}/new/lock"}, bad={"evidence_lock_file": "/proc/new/lock"})
+    assert left == ["good"], output
+
+
 @pytest.mark.parametrize(("docker", "fix"), [("exit 1", "systemctl restart docker"), ("echo app_cp_1 app_ap_1", "up --detach")])
 def test_a_region_that_could_not_serve_is_refused_with_the_fix(tmp_path, docker, fix):
     left, output = survivors(tmp_path, only={"docker": docker})
