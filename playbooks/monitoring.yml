@@ -34,7 +34,7 @@
 
     - name: Download the records of automatic failovers and scheduled restore tests
       ansible.builtin.include_role: {name: evidence, tasks_from: collect}
-      when: witness_wanted | bool or inventory_hostname in groups.operations
+      when: witness_wanted | bool or (exporters_monitors | length > 0 and inventory_hostname in groups.operations)
 
     - name: Exchange run records with the monitors
       ansible.builtin.include_role: {name: evidence, tasks_from: share}
