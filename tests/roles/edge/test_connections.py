@@ -1,9 +1,11 @@
 """An edge that cannot serve ends its clients' connections: a real HAProxy and real HTTP libraries, with a stand-in for the service."""
 
+import http.client
 import socket
 import ssl
 import subprocess
 import threading
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import h2.connection
@@ -53,9 +55,22 @@ class Edge:
         """Set the instance's health in HAProxy directly, instead of waiting for a health check."""
         assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
 
+    def statistic(self, name):
+        return int(self.command("show stat cp 1 -1 typed").partition(f".{name}.")[2].split()[0].rpartition(":")[2])
+
+    def storm(self):
+        """Open many connections at once, without TLS, so that even a busy machine reaches the rate."""
+        for _ in range(500):
+            with socket.socket(socket.AF_UNIX) as client:
+                client.connect(str(self.place / "plain.sock"))
+        until(lambda: self.statistic("rate") > 200, self.place / "edge.log", seconds=30)
+
+    def uptime(self):
+        return int(self.command("show info").partition("Uptime_sec:")[2].split()[0])
+
     def connections(self):
         """The number of connections accepted so far."""
-        return int(self.command("show stat cp 1 -1 typed").partition(".conn_tot.")[2].split()[0].rpartition(":")[2])
+        return self.statistic("conn_tot")
 
 
 @pytest.fixture(scope="module")
@@ -70,7 +85,7 @@ def running_edge(tmp_path_factory):
     threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
     config, ports = on_loopback(haproxy_config(edge_server_timeout_seconds=60), place, backends, free_port)
-    (place / "edge.cfg").write_text(config)
+    (place / "edge.cfg").write_text(config.replace("frontend cp\n", f"frontend cp\n    bind {place}/plain.sock\n"))
     command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
@@ -85,6 +100,7 @@ def running_edge(tmp_path_factory):
 def edge(running_edge):
     for backend in ("cp_zone", "cp_live"):
         running_edge.set_health("up", backend)
+    until(lambda: running_edge.statistic("rate") < 30, running_edge.place / "edge.log", seconds=30)  # earlier tests' connections
     return running_edge
 
 
@@ -163,6 +179,30 @@ def test_a_serving_edge_keeps_connections(edge, http1, http2):
     for get, statuses in ((http1, [200, 404, 412, 429, 200]), (http2, [200, 429, 503, 504, 200])):
         assert [get(status) for status in statuses] == statuses
     assert edge.connections() == before + 2
+
+
+@pytest.mark.parametrize("health", ["up", "down"])
+def test_a_reconnect_storm_is_damped_but_no_client_stays_with_an_edge_that_cannot_serve(edge, health):
+    tls = ssl.create_default_context(cafile=edge.ca_file)
+
+    def connection():
+        return closing(http.client.HTTPSConnection("127.0.0.1", edge.port, context=tls, timeout=30))
+
+    def closed_after(status, client):
+        client.request("GET", f"/read/{status}")
+        with client.getresponse() as response:
+            assert response.status == status
+            return response.will_close
+
+    with connection() as old, connection() as new:
+        assert not closed_after(200, old)
+        opened = edge.uptime()
+        until(lambda: edge.uptime() > opened + 1, edge.place / "edge.log", seconds=30)
+        edge.set_health(health)
+        new.connect()
+        edge.storm()
+        assert not closed_after(503, new)
+        assert closed_after(503, old) == (health == "down")
 
 
 def test_a_stream_in_flight_gets_its_response_before_the_connection_ends(edge):
