@@ -16,8 +16,8 @@ from holdfast_ops import failures, paths
 from holdfast_ops.errors import Problem
 
 WIDTH = 58
-#: How long to wait for an interrupted command to clean up and exit.
-CLEANUP_SECONDS = 120
+#: How long to wait for an interrupted command to clean up and exit. A drill first rolls back.
+CLEANUP_SECONDS = 600
 
 
 @contextlib.contextmanager
@@ -111,8 +111,11 @@ class Report:
                 self.log.flush()
                 on_line(line.rstrip("\n"))
             return int(process.wait())
-        except KeyboardInterrupt:
-            # The child gets the terminal's Ctrl-C too. Wait for its cleanup, such as stopping a drill's client and writing the record.
+        except (KeyboardInterrupt, SystemExit) as interruption:
+            if isinstance(interruption, SystemExit):  # SIGTERM; the terminal sends Ctrl-C to the child too
+                process.terminate()
+            with contextlib.suppress(OSError):
+                print("\nWaiting for the running command to clean up ...", flush=True)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self.log.write(process.communicate(timeout=CLEANUP_SECONDS)[0] or "")
             raise

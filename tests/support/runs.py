@@ -109,12 +109,12 @@ class Runs:
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         return subprocess.Popen(self.command(*arguments, **options), cwd=ROOT, env=self.environment(user), text=True, **pipes)
 
-    def at_a_terminal(self, typed: str) -> tuple[int, str]:
+    def at_a_terminal(self, typed: str, *arguments: str) -> tuple[int, str]:
         """Run the runbook on a pseudo-terminal, and answer the confirmation prompt with `typed`."""
         process, terminal = pty.fork()
         if process == 0:
             os.chdir(ROOT)
-            command = self.command(confirm="")
+            command = self.command(*arguments, confirm="")
             os.execve(command[0], command, self.environment())
         output, pauses = b"", [0.5, *[10.0] * 12]
         with contextlib.suppress(OSError):  # reading fails once the process has exited

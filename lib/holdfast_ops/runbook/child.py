@@ -54,7 +54,10 @@ class Launcher:
     loader: Any
     passwords: dict[str, str | None]
 
-    def start(self, program: str, arguments: list[str], output: IO[str] | int, **environment: str) -> subprocess.Popen[bytes]:
+    def start(
+        self, program: str, arguments: list[str], output: IO[str] | int, *, detached: bool = False, **environment: str
+    ) -> subprocess.Popen[bytes]:
+        """A `detached` process has no terminal, so neither Ctrl-C nor a hangup reaches it."""
         pipes: list[int] = []
 
         def piped(content: bytes) -> int:
@@ -87,7 +90,7 @@ class Launcher:
                 stdout=output,
                 stderr=subprocess.STDOUT,
                 pass_fds=pipes,
-                start_new_session=bool(prompted),  # without a terminal, prompts read standard input
+                start_new_session=detached or bool(prompted),  # without a terminal, prompts read standard input
             )
         finally:
             for reader in pipes:

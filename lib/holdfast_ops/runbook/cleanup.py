@@ -18,7 +18,13 @@ from . import declaration
 from .child import Launcher, wait
 
 ROOT = Path(__file__).resolve().parents[3]
-PLAYBOOK, ROLLBACK_SECONDS, MODULE_SECONDS = "put_back.yml", 600, 90
+PLAYBOOK, LOG = "put_back.yml", "put_back.log"
+#: A drill's rollback gets longer, because it may have to wait for hosts to boot.
+ROLLBACK_SECONDS, DRILL_ROLLBACK_SECONDS, MODULE_SECONDS = 600, 1500, 90
+#: The tag of the steps marked `always`. Ansible reserves the tag "always".
+CLEANUP_TAG = "cleanup"
+#: Host -> the module's error message, which is empty if the module did not run there.
+ModuleFailures = dict[str, str]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -33,6 +39,11 @@ class Undo:
     def always(self) -> bool:
         """Whether this undo step runs even after phase 5 Switch has begun. Such steps only remove temporary resources."""
         return bool(self.what.get("always"))
+
+    @property
+    def first(self) -> bool:
+        """Whether this step runs before the others. It ends a fault that would make them fail."""
+        return bool(self.what.get("first"))
 
 
 def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) -> None:
@@ -57,7 +68,7 @@ LiteralDumper.add_representer(
 def write(file: Path, undo: list[Undo], declared: Any) -> None:
     """Write the rollback playbook, last change first. It can be run again once unreachable hosts are back."""
     plays = []
-    for one in reversed(undo):
+    for one in sorted(undo[::-1], key=lambda one: not one.first):
         role = {"name": one.what["role"], "tasks_from": one.what["tasks_from"], "rolespec_validate": False}
         task = {
             "name": f"Undo {role['name']}, {role['tasks_from']}",
@@ -67,6 +78,8 @@ def write(file: Path, undo: list[Undo], declared: Any) -> None:
         play = {"name": "Roll back the run's changes", "hosts": one.hosts, "gather_facts": False, "become": one.become}
         if serial := one.what.get("serial"):  # for steps that would cause an outage on all hosts at once
             play["serial"] = serial
+        if one.always:
+            play["tags"] = [CLEANUP_TAG]
         plays.append(play | {"tasks": [task]})
     if declared:  # so that the rollback normalizes the arguments as the run did
         plays[0]["vars"] = {declaration.VARIABLE: declared}
@@ -77,35 +90,64 @@ def write(file: Path, undo: list[Undo], declared: Any) -> None:
             link.symlink_to(ROOT / "playbooks" / name)
 
 
-def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable: set[str], declared: Any) -> str:
-    """Run the rollback. Returns instructions for the operator if it is incomplete, else an empty string."""
-    file, log = directory / PLAYBOOK, directory / "put_back.log"
-    skipped = {host for one in undo for host in one.hosts} & unreachable
-    limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(skipped))])] if skipped else []
-    causes = [f"{', '.join(sorted(skipped))} did not answer"] if skipped else []
-    try:
-        write(file, undo, declared)
-        with log.open("w") as output:
-            code, _ = wait(launcher.start("ansible-playbook", [str(file), *limit], output), ROLLBACK_SECONDS)
-        if code != 0:
-            causes.append(f"it {f'timed out after {ROLLBACK_SECONDS} s' if code is None else 'failed'}, see {log}")
-    except OSError as error:
-        causes.append(str(error))
-    if not causes:
-        return ""
-    retry_command = shlex.join(["ansible-playbook", str(file)])
-    return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {retry_command} with this run's options."
+@dataclasses.dataclass
+class Rollback:
+    """Runs the undo steps of a run. A drill's rollback is what ends an outage, so it tries harder."""
+
+    launcher: Launcher
+    directory: Path
+    drill: bool
+    process: subprocess.Popen[bytes] | None = None
+
+    def run(self, undo: list[Undo], unreachable: set[str], declared: Any) -> str:
+        """Returns instructions for the operator if the rollback is incomplete, else an empty string."""
+        skipped = set() if self.drill else {host for one in undo for host in one.hosts} & unreachable
+        limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(skipped))])] if skipped else []
+        causes = [f"{', '.join(sorted(skipped))} did not answer"] if skipped else []
+        try:
+            write(self.directory / PLAYBOOK, undo, declared)
+            code = self._play(*limit)
+            if code != 0 and self.drill and not all(one.always for one in undo):
+                self._play("--tags", CLEANUP_TAG)  # Ansible skips them on failed hosts, but the silence must end now
+                if code is None or code > 0:  # not killed by the operator
+                    code = self._play()
+            if code != 0:
+                error = "".join(f" ({one.rstrip('.')})" for one in _errors(self._output())[-1:])
+                causes.append(f"it {'timed out' if code is None else f'failed{error}'}, see {self.directory / LOG}")
+        except OSError as problem:
+            causes.append(str(problem))
+        if not causes:
+            return ""
+        retry_command = shlex.join(["ansible-playbook", str(self.directory / PLAYBOOK)])
+        return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {retry_command} with this run's options."
+
+    def warnings(self) -> list[str]:
+        """The messages of the undo steps that begin with WARNING."""
+        return [json.loads(text) for text in dict.fromkeys(re.findall(r'^ *"msg": ("WARNING: .*")$', self._output(), re.MULTILINE))]
+
+    def _play(self, *options: str) -> int | None:
+        with (self.directory / LOG).open("a") as output:
+            self.process = self.launcher.start("ansible-playbook", [str(self.directory / PLAYBOOK), *options], output, detached=self.drill)
+            return wait(self.process, DRILL_ROLLBACK_SECONDS if self.drill else ROLLBACK_SECONDS)[0]
+
+    def _output(self) -> str:
+        log = self.directory / LOG
+        return log.read_text(errors="replace") if log.is_file() else ""
+
+
+def _errors(output: str) -> list[str]:
+    return [line[:400] for line in re.findall(r"^\[ERROR\]: (?:(?:Task|Action|Module) failed: )*(.*)", output, re.MULTILINE)]
 
 
 def start_module(
     launcher: Launcher, warn: Callable[[str], None], hosts: list[str], become: bool, module: str, arguments: dict[str, str]
-) -> Callable[[], list[str]]:
+) -> Callable[[], ModuleFailures]:
     """Start a module or action of role `evidence`. The returned function waits for it, and returns the hosts on which it failed.
 
     This uses no thread, because it also runs in exit handlers.
     """
     if not hosts:
-        return list
+        return dict
     # Without a playbook directory, the vars plugin team_ssh would not add the inventory's known_hosts.
     command = [",".join(hosts), f"--playbook-dir={ROOT}/runbooks", *(["--become"] if become else [])]
     command += ["-m", module, "-a", json.dumps(arguments)]
@@ -121,15 +163,15 @@ def start_module(
         )
     except OSError as error:
         warn(f"{module}: {error}")
-        return lambda: hosts
+        return lambda: dict.fromkeys(hosts, "")
 
-    def failed_hosts() -> list[str]:
+    def failed_hosts() -> ModuleFailures:
         code, output = wait(process, MODULE_SECONDS)
         failed = [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)]
+        ending = f"timed out after {MODULE_SECONDS} s" if code is None else f"exit code {code}"
+        message = [ending, *_errors(output)][-1]
         if failed:
-            ending = f"timed out after {MODULE_SECONDS} s" if code is None else f"exit code {code}"
-            errors = re.findall(r"^\[ERROR\]: (.*)", output, re.MULTILINE)
-            warn(f"{module}: {errors[-1][:400] if errors else ending}")
-        return failed
+            warn(f"{module}: {message}")
+        return {host: message if re.search(rf"^{re.escape(host)} \| FAILED", output, re.MULTILINE) else "" for host in failed}
 
     return failed_hosts

@@ -40,6 +40,13 @@ def lines(value: Any) -> list[str]:
     return ["".join(char if char.isprintable() else ascii(char)[1:-1] for char in line) for line in str(value).rstrip().split("\n")]
 
 
+def is_attended() -> bool:
+    """Whether someone could see a prompt and answer it."""
+    with contextlib.suppress(OSError):
+        return os.tcgetpgrp(0) == os.getpgrp() and (os.isatty(1) or os.isatty(2))
+    return False
+
+
 class Console:
     """Prints progress. It ignores a closed pipe or lost terminal, because the gate and the rollback must not fail on output."""
 
@@ -82,6 +89,15 @@ class Console:
         """Write to stdout's file descriptor directly, so that a worker forked meanwhile cannot inherit sys.stdout's lock while held."""
         with contextlib.suppress(OSError):
             os.write(sys.stdout.fileno(), text.encode(errors="replace"))
+
+    def say_from_signal_handler(self, text: str) -> None:
+        """Unlike `say`, this is safe while the main thread is printing."""
+        with contextlib.suppress(OSError):
+            os.write(2, f"\n{text}\n".encode())
+
+    def warning(self, text: str) -> None:
+        with contextlib.suppress(OSError):
+            self._display.warning(text)
 
     def progress(self, text: str) -> None:
         if self.log:

@@ -23,6 +23,7 @@ def stop_client(run: Path) -> None:
     """Stop the drill's client, which is still running if the drill ended early."""
     with contextlib.suppress(OSError, ValueError):
         pid = int((run / "probe.pid").read_text())
+        (run / "probe.pid").unlink()  # another process may get that pid
         os.kill(pid, signal.SIGTERM)
         end = time.monotonic() + STOP_SECONDS
         while time.monotonic() < end:

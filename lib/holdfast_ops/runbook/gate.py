@@ -10,7 +10,13 @@ from ansible_patches.runbook_gate import Decision, Outcome
 
 #: Parses a play's name into its phase number and title: "5 Switch: DNS" gives 5 and "Switch".
 PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
-OPEN, SWITCH, CLOSE = 1, 5, 8
+OPEN, PREFLIGHT, CONFIRM, PREPARE, SWITCH, VERIFY, RELEASE, CLOSE = range(1, 9)
+
+
+def phase_number(play: str) -> int:
+    """The phase in a play's name, or 0."""
+    phase = PHASE.fullmatch(play.strip())
+    return int(phase[1]) if phase else 0
 
 
 class Gate:
@@ -20,8 +26,7 @@ class Gate:
         self.skip_to = 0
 
     def skips(self, play: str) -> bool:
-        phase = PHASE.fullmatch(play.strip())
-        return self.skip_to > CLOSE or (int(phase[1]) if phase else 0) < self.skip_to
+        return self.skip_to > CLOSE or phase_number(play) < self.skip_to
 
     def admit(self, play: str) -> Decision:
         if self._shut:

@@ -95,13 +95,13 @@ def same_command() -> str:
     return "" if CREDENTIAL.search(command) else f"\n{command}"
 
 
-def state(stop: Stop, switch_started: bool, rolled_back: bool) -> str:
+def state(phase: int | None, switch_started: bool, rolled_back: bool) -> str:
     """Describe the state that the run leaves behind. `switch_started`: phase 5 Switch has changed something, or may have."""
     if switch_started:
         return "The switch (phase 5) had begun, so it was not rolled back."
     if rolled_back:
         return "The run's changes were rolled back."
-    return "Nothing was changed." if (stop.number or 0) < 4 else "Nothing was switched."
+    return "Nothing was changed." if (phase or 0) < 4 else "Nothing was switched."
 
 
 def next_step(play: Any) -> str:

@@ -3,7 +3,7 @@
 Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable HOLDFAST_RUN, which Ansible's
 workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open on, so even a killed run leaves a record.
 
-A run that stops before phase 5 Switch is rolled back.
+A run that fails before phase 5 Switch is rolled back. So is an interrupted drill; other interrupted runs are left to be resumed.
 """
 
 import atexit
@@ -14,7 +14,6 @@ import getpass
 import json
 import os
 import re
-import signal
 import socket
 import sys
 import time
@@ -29,20 +28,18 @@ from ansible.template import Templar
 from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
 
-from .. import paths
 from ..version import commit
-from . import arguments, cleanup, declaration, drill_evidence, operator_key, record, stop, summary
+from . import arguments, cleanup, declaration, drill_evidence, heartbeat, locks, operator_key, record, stop, summary
 from .child import Launcher
-from .console import Console
-from .gate import CLOSE, PHASE, SWITCH, Gate
+from .console import Console, is_attended
+from .gate import CLOSE, PHASE, PREPARE, RELEASE, SWITCH, Gate, phase_number
 from .record import HIDDEN, Phase, Task, now, without_secrets
+from .signals import Signals
 
 #: Actions that contact no host. Their time counts as Ansible overhead.
 CONTROLLER_ACTIONS = re.compile(
     r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)"
 )
-#: The module that maintains the lock. Its changes do not count as changes made by the runbook.
-LOCK = "runbook_lock"
 
 
 def host_aliases(playbook: Any) -> dict[str, list[str]]:
@@ -82,7 +79,6 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.down: set[str] = set()  # hosts that did not answer a probe
         self.stop: stop.Stop | None = None  # set when a play fails
         self.undo: list[cleanup.Undo] = []  # rollback steps, in the order of the changes they undo
-        self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
         self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
         self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
         self.gate = Gate()
@@ -106,20 +102,21 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
         self.launcher = Launcher(playbook._loader, passwords={})
-        runbook_gate.install(self.gate.admit, self._passed, self.launcher.passwords)
-        self._start_module = functools.partial(cleanup.start_module, self.launcher, self._display.warning)
+        self.console = Console(self._display)
+        runbook_gate.install(self._admit, self._passed, self.launcher.passwords)
+        self._start_module = functools.partial(cleanup.start_module, self.launcher, self.console.warning)
         given = dict(load_extra_vars(playbook._loader))
         self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
-        self.run["given"] = sorted(given)
+        self.run |= {"given": sorted(given), "attended": is_attended()}
+        self.locks = locks.Locks(self.run["name"], self._start_module)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
         self.record = record.new(path.stem, operator, commit(), inventory, given)
         if self.declared is None:
             define_renamed_outputs(playbook)
-        self.console = Console(self._display)
         self.console.progress(f"Running {path.stem}. Ansible's output goes to {self.console.log}")
-        atexit.register(self._interrupted)
-        signal.signal(signal.SIGTERM, functools.partial(self._terminated, signal.getsignal(signal.SIGTERM)))
+        self.signals = Signals()
+        atexit.register(self._exiting)
 
     def _read_arguments(self, playbook: Any, path: Path) -> None:
         """Check the -e arguments and normalize them in place. Ansible parses them once, and every play reads that same dictionary."""
@@ -154,7 +151,9 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
                 break
             parent = parent._parent
         started = time.monotonic()
-        self.task = Task(str(task.get_name()), bool(CONTROLLER_ACTIONS.fullmatch(task.action)), task.action == LOCK, started, started)
+        self.task = Task(
+            str(task.get_name()), bool(CONTROLLER_ACTIONS.fullmatch(task.action)), task.action == locks.MODULE, started, started
+        )
         if self.phase:
             self.phase.tasks.append(self.task)
             title = "" if task.action.endswith("pause") else f"{self.phase.number} {self.phase.title}"
@@ -170,6 +169,9 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             for item in result._result.get("results") or [result._result]:
                 if item.get("msg") and not item.get("skipped"):
                     self.console.message("" if task.run_once else result._host.get_name(), item["msg"])
+        if task.action == locks.MODULE and result._result.get("taken"):
+            track = self.locks.provisional.add if result._result.get("provisional") else self.locks.provisional.discard
+            track(result._host.get_name())
         data = custom_stats(result).get("holdfast_evidence")
         if isinstance(data, dict):
             self._on_role_data(result._host.get_name(), data, bool(result._task_fields.get("become")))
@@ -186,6 +188,17 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self._task_ended(skipped=False, acted=True)
         self.unreachable.setdefault(result._host.get_name(), stop.Failure.of(result))
 
+    def _admit(self, play: str) -> runbook_gate.Decision:
+        if self.signals.received:  # Python drops a KeyboardInterrupt that arrives in a destructor or a fork handler
+            raise KeyboardInterrupt
+        decision = self.gate.admit(play)
+        may_change = phase_number(play) in (0, *range(PREPARE, CLOSE))
+        if decision == "run" and may_change and self.record_file and (refusals := self.locks.commit()):
+            failures = {host: stop.Failure("Renew the lock", message, is_check=True, once=False) for host, message in refusals.items()}
+            self.stop = stop.Stop(f"the play {play}", None, failures, lost=False, next_step="")
+            return "stop"
+        return decision
+
     def _passed(self, outcome: runbook_gate.Outcome) -> bool:
         self.console.status()
         number = self.phase.number if self.phase else None
@@ -201,12 +214,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self._end_phase()
         failure = self._handle_failure(self.stop) if self.stop else []
         self._finish("passed" if self.closed and not self.stop else "failed")
-        if self.locked:
+        if self.record_file:
             self._release_lock()
-            self._write()
         if self.record_file and self.record["drill"]:
             self.console.status("Writing the report")
-            drill_evidence.stop_client(self.record_file.parent)
+            self._stop_drill()
             self._publish_drill()
         elif self.record_file:
             with self._sharing():
@@ -220,27 +232,45 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
     def _handle_failure(self, stopped: stop.Stop) -> list[summary.Row]:
         """Roll back what can be rolled back; returns the cause and the next step."""
-        # A runbook without phase 5 changes nothing irreversibly.
-        switch_started = any(phase.number == SWITCH for phase in self.phases) and any(
-            phase.number >= SWITCH and phase.acted for phase in self.phases
-        )
-        undo = [one for one in self.undo if one.always or not switch_started]
-        state = stop.state(stopped, switch_started, rolled_back=bool(undo))
-        if undo and self.record_file:
-            self.console.say("Cleaning up ..." if switch_started else "Rolling back ...")
-            self.console.status("Running put_back.yml")
-            state = cleanup.roll_back(self.launcher, self.record_file.parent, undo, set(self.unreachable), self.declared) or state
-        if (self.record["fault"] or {}).get("kind") == "power" and not switch_started and "zone" not in self.record["fault"]:
-            state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
+        switch_started = self._entered_switch() and any(phase.number >= SWITCH and phase.acted for phase in self.phases)
+        rolls_back = not switch_started and not all(one.always for one in self.undo)
+        incomplete, warnings = self._roll_back(everything=rolls_back)
+        state = " ".join([incomplete or stop.state(stopped.number, switch_started, rolls_back), *warnings])
         self.record |= {"failed_phase": stopped.title, "failed_hosts": list(stopped.failures), "stopped": stopped.recorded(state)}
         return stopped.shown(state)
 
+    def _entered_switch(self) -> bool:
+        """A runbook without phase 5 changes nothing irreversibly."""
+        return any(phase.number == SWITCH for phase in self.phases)
+
+    def _roll_back(self, everything: bool) -> tuple[str, list[str]]:
+        """Run the undo steps, or only those marked `always`. Returns instructions if that is incomplete, and the steps' warnings."""
+        undo = [one for one in self.undo if everything or one.always]
+        if not undo or not self.record_file:
+            return "", []
+        rollback = cleanup.Rollback(self.launcher, self.record_file.parent, self.record["drill"])
+
+        def explain() -> None:
+            abandon = f" To abandon it: kill {rollback.process.pid}" if rollback.process else ""
+            self.console.say_from_signal_handler(f"The drill's rollback continues.{abandon}")
+
+        with self.signals.ignored(explain) if rollback.drill else contextlib.nullcontext():
+            self.console.say("Rolling back ..." if everything else "Cleaning up ...")
+            self.console.status(f"Running {cleanup.PLAYBOOK}")
+            self._stop_drill()
+            return rollback.run(undo, set(self.unreachable), self.declared), rollback.warnings()
+
+    def _stop_drill(self) -> None:
+        if self.record_file and self.record["drill"]:
+            heartbeat.stop(self.record_file.parent)
+            drill_evidence.stop_client(self.record_file.parent)
+
     def _publish_drill(self) -> None:
         assert self.record_file
-        drill_evidence.write_reports(self.record_file.parent, self._display.warning)
+        drill_evidence.write_reports(self.record_file.parent, self.console.warning)
         upload = functools.partial(self._upload_metrics, self.metrics["hosts"])
         with self._sharing():
-            drill_evidence.publish_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self._display.warning)
+            drill_evidence.publish_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self.console.warning)
 
     @contextlib.contextmanager
     def _sharing(self) -> Iterator[None]:
@@ -251,30 +281,34 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         down = self.down.union(self.unreachable)
         wait = self._start_module([host for host in hosts if host not in down], self.metrics["become"], "share_records", given)
         yield
-        if left := wait() + [host for host in hosts if host in down]:
-            self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
+        if left := list(wait()) + [host for host in hosts if host in down]:
+            self.console.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
 
     def _upload_metrics(self, hosts: list[str], text: str) -> list[str]:
-        return self._start_module(hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text})()
+        given = {"directory": self.metrics["directory"], "text": text}
+        return list(self._start_module(hosts, self.metrics["become"], "drill_metrics", given)())
 
     # Data from role `evidence`.
 
     def _on_role_data(self, host: str, data: dict[str, Any], become: bool) -> None:
         self.gate.skip_to = data.get("skip_to_phase", self.gate.skip_to)
+        if path := data.get("lock_file"):
+            self.locks.held[host] = locks.LockFile(become, path)
         if opened := data.get("open"):
-            self.locked[host] = (become, opened["lock_file"])
             if not self.record_file:
                 self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
                 self.metrics = opened.get("metrics", {}) | {"become": become}
                 self.shared = opened.get("records", {})
                 self.record_file = Path(opened["directory"]) / self.run["name"] / "record.json"
                 self.record_file.parent.mkdir(parents=True)
+                if opened["drill"]:
+                    heartbeat.start(self.record_file.parent)
                 self.record["previous_run"] = record.previous(self.record_file.parent)
                 self.record |= operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
             if opened.get("taken_over"):
                 self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
         if self.record_file and "close" in data:
-            self.locked.pop(host, None)
+            self.locks.held.pop(host, None)
             self.closed, self.gate.skip_to = True, CLOSE + 1
         self.down.update(data.get("down") or ())
         for one in data.get("undo") or []:
@@ -329,39 +363,65 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.record |= {"ended": now(), "verdict": verdict, "failed_task": self.stop.task if self.stop else None}
         self._write()
 
-    def _interrupted(self, report: bool = True) -> None:
-        """Record a run whose process is exiting early. The lock is kept, because a step may be half done."""
-        if self.done or os.getpid() != self.run["pid"]:
+    # Interruptions.
+
+    def _exiting(self) -> None:
+        if os.getpid() != self.run["pid"]:
             return
+        try:
+            with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the rest, except for a drill's rollback
+                if not self.done:
+                    self._interrupted()
+        finally:
+            self.signals.reraise()
+
+    def _interrupted(self) -> None:
+        """Record a run whose process is exiting early, and clean up. The lock is kept if a step may be half done."""
+        drill = self.record["drill"]
+        rolls_back = drill and not self._entered_switch()
         self.console.status()
         self.console.progress("")
         self._end_phase(result="interrupted")
         self._finish("interrupted")
+        incomplete, warnings = self._roll_back(everything=rolls_back)
+        self._stop_drill()
+        if self._changed_nothing():
+            state = "Nothing was changed."
+            if not self._resumes():
+                self._release_lock()
+        elif rolls_back:
+            state = "The run's changes were rolled back."
+            self._release_lock()  # even after an incomplete rollback: the lock must not hold up whoever repairs that
+        else:
+            state = "It was not rolled back."
         if not self.record_file:
             return
-        drill = self.record["drill"]
-        if drill:
-            drill_evidence.stop_client(self.record_file.parent)
-        cause = f"The run was interrupted, and was not rolled back. It still holds the lock on {', '.join(self.locked) or 'no host'}."
-        again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill else ".")
-        with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the report
-            if drill and report:
+        holds = [f"It still holds the lock on {', '.join(self.locks.held)}."] if self.locks.held else []
+        cause = " ".join(["The run was interrupted.", incomplete or state, *warnings, *holds])
+        self.record["stopped"] = cause
+        self._write()
+        with contextlib.suppress(KeyboardInterrupt):
+            if drill:
                 self._publish_drill()
-        self.console.summary(self._result(), [("Cause", cause), ("Next", again + stop.same_command())])
+        again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill and not rolls_back else ".")
+        self.console.summary(self._result(), [("Cause", cause), *([] if incomplete else [("Next", again + stop.same_command())])])
 
-    def _terminated(self, ansibles_handler: Any, number: int, frame: Any) -> None:
-        """Record the interruption on SIGTERM, then call Ansible's handler, which kills the process without running exit handlers."""
-        try:
-            self._interrupted(report=False)
-        finally:
-            ansibles_handler(number, frame)
+    def _changed_nothing(self) -> bool:
+        """A task reports a change only when it ends, so being in a phase that makes changes counts as one."""
+        if not self.record_file:
+            return True
+        if self.phase is None or self.phase.number in (PREPARE, SWITCH, RELEASE) or not all(one.always for one in self.undo):
+            return False
+        return not any(phase.acted for phase in self.phases if phase.number >= PREPARE)
+
+    def _resumes(self) -> bool:
+        """Whether this run took the lock over from one that may have left a step half done."""
+        return any("pause_until" not in lock for lock in self.record["facts"].get("locks_taken_over", {}).values())
 
     def _release_lock(self) -> None:
         """Release the lock on the hosts that phase 8 Close did not reach."""
-        left = []
-        for become, path in sorted(set(self.locked.values())):
-            hosts = [host for host, where in self.locked.items() if where == (become, path)]
-            left += self._start_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})()
-        if left:
+        self.locks.release()
+        if left := list(self.locks.held):
             self.record["facts"]["lock_left_on"] = left
-            self._display.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")
+            self._write()
+            self.console.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")

@@ -20,3 +20,4 @@ evidence_targets: {rto_seconds: 900, rpo_seconds: 300}
 evidence_arguments: []
 evidence_undo: []
 evidence_allows_failover: false
+evidence_pause_seconds: 0

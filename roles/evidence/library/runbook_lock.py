@@ -3,7 +3,11 @@
 
 The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
 
+The lock pauses automatic failover. A provisional lock does so only until `pause_until`, so that an abandoned run that has changed nothing
+does not leave the service unprotected. Renewing the lock removes that limit.
+
 Returns:
+    provisional (bool): Whether the lock has `pause_until`.
     lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds.
     taken (bool): Whether it is this run's.
     taken_over (dict): The lock that was taken over, or {}.
@@ -33,6 +37,7 @@ ARGUMENT_SPEC = {
     "take_over": {"type": "str", "default": ""},  # holder whose lock is to be taken over
     "over": {"type": "str", "default": ""},  # name of a run known to have ended without freeing its lock
     "allows_failover": {"type": "bool", "default": False},  # whether automatic failover stays active meanwhile
+    "pause_seconds": {"type": "int", "default": 0},  # take a provisional lock, which pauses automatic failover for this long
 }
 
 
@@ -61,6 +66,11 @@ def may_take(held: dict[str, Any], wanted: dict[str, Any]) -> bool:
     return bool(stale or held["holder"] == wanted["take_over"])
 
 
+def failed_over(path: Path, held: dict[str, Any]) -> bool:
+    """Whether the agent began a takeover after a provisional lock's pause had ended. Its first step on a host is to save the roles."""
+    return "pause_until" in held and any(role.stat().st_mtime > held["pause_until"] for role in path.parent.glob("redis/*/role"))
+
+
 def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
     path = Path(wanted["path"])
     held, taken_over = read(path), {}
@@ -71,8 +81,10 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
         lock = {name: wanted[name] for name in ("holder", "runbook", "run", "pid")}
         lock |= {"since": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "heartbeat": time.time()}
         lock |= {"allows_failover": True} if wanted.get("allows_failover") else {}
-    elif wanted["state"] == "renewed" and mine:
-        lock = held | {"heartbeat": time.time()}
+        if wanted.get("pause_seconds") and (not held or "pause_until" in held):  # any other lock may guard a half-done change
+            lock["pause_until"] = lock["heartbeat"] + wanted["pause_seconds"]
+    elif wanted["state"] == "renewed" and mine and not failed_over(path, held):
+        lock = {name: value for name, value in held.items() if name != "pause_until"} | {"heartbeat": time.time()}
     elif wanted["state"] == "free" and mine:
         lock = {}
     if lock != held and not check:
@@ -84,6 +96,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
         "lock": lock,
         "taken": lock.get("run") == wanted["run"],
         "taken_over": taken_over,
+        "provisional": "pause_until" in lock,
         "changed": lock.get("run") != held.get("run"),
     }
 
@@ -102,6 +115,9 @@ def main() -> None:
     if module.params["state"] == "renewed" and not result["taken"] and not module.check_mode:
         holder = f"{result['lock']['holder']} ({result['lock']['runbook']})" if result["lock"] else "nobody (it was released)"
         problem = f"This run has lost the lock; it belongs to {holder}. Find out what the other operator is doing before you continue."
+        module.fail_json(msg=problem, **result)
+    if module.params["state"] == "renewed" and result["provisional"] and not module.check_mode:
+        problem = "An automatic failover began while this run was waiting, so its plan is out of date. Run `sudo holdfast health` here."
         module.fail_json(msg=problem, **result)
     module.exit_json(**result)
 

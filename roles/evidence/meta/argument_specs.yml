@@ -42,6 +42,10 @@ argument_specs:
         type: int
         default: 1800
         description: Seconds without a heartbeat after which anyone may take the lock over. Must exceed the longest phase, because phases renew it.
+      evidence_pause_seconds:
+        type: int
+        default: 0
+        description: How long the lock of a run that has changed nothing pauses automatic failover; 0 for no limit. With a witness, the runbooks set 300.
       evidence_metrics_hosts:
         type: list
         elements: str
@@ -131,7 +135,8 @@ argument_specs:
         default: []
         description: >-
           Entry points that undo the next step, each with `role`, `tasks_from` and `vars`. They run in reverse order. With `always: true`
-          a step also runs after Switch has begun; with `serial: 1` it runs on one host at a time.
+          a step also runs after Switch has begun, or after an interruption; with `first: true` it runs before the others;
+          with `serial: 1` it runs on one host at a time.
   collect:
     short_description: Download the records of automatic failovers and scheduled restore tests from a host
     options: {}

@@ -8,7 +8,7 @@
     prompt: "Type {{ evidence_name | evidence_printable }} to continue (anything else cancels the run)"
   register: __evidence_typed
   run_once: true
-  when: evidence_confirmed == '' and not evidence_drill | bool and not ansible_check_mode
+  when: evidence_confirmed == '' and not ansible_check_mode and __evidence_asks
 
 - name: Check the confirmation
   ansible.builtin.assert:
@@ -18,7 +18,7 @@
       is not '{{ evidence_name | evidence_printable }}'. Run the command again and type the name,
       or add -e {{ evidence_name | evidence_option('confirm') }} if there is no terminal.
     quiet: true
-  when: not ansible_check_mode and (evidence_confirmed != '' or not evidence_drill | bool)
+  when: not ansible_check_mode and (evidence_confirmed != '' or __evidence_asks)
 
 - name: Renew the lock
   ansible.builtin.import_tasks: renew.yml

@@ -7,6 +7,13 @@
   register: __evidence_found
   check_mode: false
 
+- name: Tell the engine which lock to release if the run is interrupted
+  ansible.builtin.set_stats:
+    data:
+      holdfast_evidence:
+        lock_file: "{{ evidence_lock_file }}"
+  when: not ansible_check_mode
+
 - name: Acquire the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
@@ -17,6 +24,7 @@
     pid: "{{ evidence_current_run.pid }}"
     stale_seconds: "{{ evidence_lock_stale_seconds | int }}"
     allows_failover: "{{ evidence_allows_failover | bool }}"
+    pause_seconds: "{{ evidence_pause_seconds | int }}"
     take_over: "{{ evidence_take_over_lock }}"
     over: "{{ __evidence_found.lock.run if __evidence_is_my_dead_run else '' }}"
   vars:

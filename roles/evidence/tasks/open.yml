@@ -30,7 +30,6 @@
       holdfast_evidence:
         open:
           directory: "{{ evidence_directory }}"
-          lock_file: "{{ evidence_lock_file }}"
           reason: "{{ evidence_reason }}"
           drill: "{{ evidence_drill | bool }}"
           targets: "{{ evidence_targets }}"

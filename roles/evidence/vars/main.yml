@@ -1,6 +1,10 @@
 # Set by the callback plugin holdfast_evidence, and empty without it: the run's name, runbook, operator and pid, the names of its extra
-# variables, and `gate`, which confirms that no phase starts after a failed one.
+# variables, whether it is `attended` on a terminal, and `gate`, which confirms that no phase starts after a failed one.
 evidence_current_run: "{{ lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json }}"
+
+# A drill asks for confirmation only on a terminal, and never once its fault is in place.
+__evidence_asks: "{{ not evidence_drill | bool or (evidence_current_run.attended and not __evidence_record.fault) }}"
+__evidence_record: "{{ lookup('ansible.builtin.file', evidence_run_directory ~ '/record.json') | from_json }}"
 
 __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
 # Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale checkout must not stop them.

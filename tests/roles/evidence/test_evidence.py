@@ -153,12 +153,13 @@ def test_a_wrong_or_missing_confirmation_stops_before_the_switch(runs, confirm):
 
 
 @pytest.mark.long
-def test_a_typo_at_the_prompt_cancels_the_run(runs):
-    code, output = runs.at_a_terminal("eats")
+@pytest.mark.parametrize("drill", [False, True])
+def test_a_typo_at_the_prompt_cancels_the_run(runs, drill):
+    code, output = runs.at_a_terminal("eats", "-e", f"drill={drill} drills=true")
     assert code == 2 and "nothing is lost" in output and runs.records()[0]["verdict"] == "failed", output
 
 
-def test_a_drill_needs_no_confirmation_and_fails_if_it_misses_its_targets(runs):
+def test_an_unattended_drill_needs_no_confirmation_and_fails_if_it_misses_its_targets(runs):
     code, output = runs.run("-e", "drill=true", "-e", "drills=true", confirm="")
     assert code == 0, output
     assert runs.records()[0]["drill"] is True and runs.records()[0]["targets"] == {"rto_seconds": 900, "rpo_seconds": 300}

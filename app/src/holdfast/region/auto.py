@@ -110,6 +110,8 @@ def read_lock(text: str, now: float) -> tuple[str, bool]:
             return "", False
         if lock.get("allows_failover"):
             return "", True
+        if now > lock.get("pause_until", now):  # set until the run is about to change something
+            return "", False
         return f"{lock['holder']} is running {lock['runbook']}", False
     except (ValueError, KeyError, TypeError):
         return "the runbook lock is unreadable", False
