@@ -35,10 +35,6 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-    - name: Set up the drill
-      ansible.builtin.include_role: {name: drill, tasks_from: setup}
-      when: drill | default(false) | bool and not ansible_check_mode
-
 - name: "2 Preflight: check the switchover workers"
   hosts: zones
   become: true
@@ -103,6 +99,15 @@
             {{ 'The hosts finish or cancel the switch by themselves' if hostvars.localhost.by_workers
                else 'KEEP THIS MACHINE CONNECTED: if it is lost during the switch, no region serves' }}
 
+- name: "4 Prepare: start the drill, if any"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Set up the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      when: drill | default(false) | bool and not ansible_check_mode
+
 - name: "4 Prepare: resync the returning region"
   hosts: region_{{ to | default('') }}
   become: true
@@ -118,6 +123,15 @@
     - name: Check replication and choose the new epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
       vars: {region_planned: true}
+
+    # Before the switch, which the hosts complete even without this machine. A drill has already replaced that silence with its own.
+    - name: End the silence that a drill left on this region
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: expire
+      vars:
+        monitoring_silenced: ["{{ to }}"]
+      when: not drill | default(false) | bool
 
     - name: Share the plan with the other hosts
       ansible.builtin.set_fact: {plan: "{{ region_promotion_plan }}"}
@@ -216,6 +230,11 @@
     - name: Finish the drill
       ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode
+
+    - name: Remove the keys of drills, now that nothing is left to replay
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: remove_keys
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -6,6 +6,8 @@
 # Duration: under a minute. The targets are an RTO of 15 minutes and an RPO of 5 minutes.
 # Rollback: dr_failback.yml
 # Command: holdfast-deploy run dr_failover -i INVENTORY -e to=west -e 'reason="east lost power at 03:10"'
+#
+# A drill first checks that the standby could take over within seconds. Until phase 5, a failure or Ctrl-C brings the old region back.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
@@ -50,14 +52,54 @@
       ansible.builtin.include_tasks: tasks/automatic_drill_armed.yml
       when: failover_by_itself
 
+- name: "1 Open: before a drill, check the standby"
+  hosts: region_{{ to | default('') }}
+  become: true
+  vars: &drill
+    drill_hosts: "{{ groups.zones | reject('in', groups['region_' ~ to]) | list }}"
+    drill_fault: "{{ fault | default('none') }}"
+  tasks:
+    - name: Check that the standby could take over
+      ansible.builtin.include_tasks: tasks/drill_standby.yml
+      when: drill | default(false) | bool
+
+- name: "1 Open: before a drill, check DNS"
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  vars:
+    dns_failover_region: "{{ to }}"
+    dns_failover_epoch: "{{ hostvars.localhost.expected_epoch }}"
+  tasks:
+    - name: Check that DNS could follow
+      ansible.builtin.include_tasks: tasks/drill_dns.yml
+      when: drill | default(false) | bool
+
+- name: "1 Open: confirm the drill, if any"
+  hosts: region_{{ to | default('') }}
+  become: true
+  vars: *drill
+  tasks:
+    - name: Confirm the drill
+      ansible.builtin.include_tasks: tasks/drill_confirm.yml
+      when: drill | default(false) | bool
+
 - name: "1 Open: start the drill, if any"
   hosts: &lost zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
-  vars: {drill_hosts: "{{ ansible_play_hosts_all }}", drill_fault: "{{ fault | default('none') }}"}
+  vars: *drill
   tasks:
+    - name: Check that every host could be fenced and reopened
+      ansible.builtin.include_role:
+        name: region
+        tasks_from: observe
+      when: drill | default(false) | bool and drill_fault != 'power'
+
     - name: Set up the drill
       ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      vars:
+        firewall_isolation_seconds: 240  # noqa: var-naming[no-role-prefix] - until it is made persistent below
       when: drill | default(false) | bool and not ansible_check_mode
 
 - name: "2 Preflight: with by=agents, leave the failover to them"
@@ -127,8 +169,9 @@
   vars:
     region_epoch: "{{ hostvars.localhost.plan.epoch }}"
     region_reason: "{{ reason }}"
-    region_accept_unreached: >-
-      {{ hostvars.localhost.claims or accept_unfenced | default('') == region or (drill | default(false) | bool and fault | default('') == 'power') }}
+    # A drill ignores accept_unfenced: it can roll back, so it has no reason to risk a split brain.
+    fence_optional: "{{ hostvars.localhost.claims or (accept_unfenced | default('') == region and not drill | default(false) | bool) }}"
+    region_accept_unreached: "{{ fence_optional or (drill | default(false) | bool and fault | default('') == 'power') }}"
   tasks:
     - name: Skip unreachable hosts of the old region
       ansible.builtin.import_role: {name: region, tasks_from: reach}
@@ -149,9 +192,23 @@
       rescue:
         - name: Require accept_unfenced for a host that could not be fenced
           ansible.builtin.assert:
-            that: region_accept_unreached | bool
-            fail_msg: "This host is reachable but could not be fenced. Power it off, then run again with -e accept_unfenced={{ region }}."
+            that: fence_optional
+            fail_msg: >-
+              This host is reachable but could not be fenced.
+              {{ 'Run `sudo holdfast health` on it' if drill | default(false) | bool else 'Power it off, then run again with -e accept_unfenced=' ~ region }}.
             quiet: true
+
+- name: "4 Prepare: keep a drill's isolation in place"
+  hosts: *lost
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Make the isolation persistent, or abort
+      ansible.builtin.include_role: &persist
+        name: firewall
+        tasks_from: persist
+        rolespec_validate: false
+      when: &isolated drill | default(false) | bool and fault | default('') in ['partition', 'link'] and not ansible_check_mode
 
 - name: "5 Switch: DNS"
   hosts: name_servers_reached
@@ -178,10 +235,22 @@
       ansible.builtin.import_role: {name: region, tasks_from: promote}
       vars: {region_claims: "{{ hostvars.localhost.claims }}"}
 
+- name: "6 Verify: with by=agents, keep the isolation in place"
+  hosts: *lost
+  become: true
+  vars:
+    next_step: &active "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover"
+  tasks:
+    - name: Make the isolation persistent
+      ansible.builtin.include_role: *persist
+      when:
+        - failover_by_itself
+        - *isolated
+
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
-  vars: {next_step: "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover"}
+  vars: {next_step: *active}
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
@@ -190,10 +259,12 @@
 - name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
   become: true
-  vars: {next_step: "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover"}
+  vars: {next_step: *active}
   tasks:
     - name: Finish the drill
-      ansible.builtin.include_role: {name: drill, tasks_from: finish}
+      ansible.builtin.include_tasks: tasks/drill_finish.yml
+      vars:
+        cut_off_monitors: "{{ monitors_there | intersect(groups['region_' ~ region_other]) if fault | default('') == 'link' else [] }}"
       when: drill | default(false) | bool and not ansible_check_mode
 
     - name: Warn that the failover was not verified

@@ -123,5 +123,17 @@
   hosts: zones
   become: true
   tasks:
+    - name: End the silence that a drill left on this region
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: expire
+      vars:
+        monitoring_silenced: ["{{ to }}"]
+
+    - name: Remove the keys of drills, now that nothing is left to replay
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: remove_keys
+
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -173,6 +173,14 @@
   become: true
   vars: {next_step: *well}
   tasks:
+    - name: End the silence that a drill left on this region
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: expire
+      vars:
+        monitoring_silenced: ["{{ to }}"]
+        monitoring_resolve_seconds: 0
+
     - name: Show the next step
       ansible.builtin.debug:
         msg: >-

@@ -51,10 +51,6 @@
         quiet: true
       run_once: true
 
-    - name: Set up the drill
-      ansible.builtin.include_role: {name: drill, tasks_from: setup}
-      when: drill | default(false) | bool and not ansible_check_mode
-
 - name: "2 Preflight: check the backup and the quorum"
   hosts: &host "{{ host | default('none_given', true) }}"
   become: true
@@ -105,6 +101,10 @@
   any_errors_fatal: true
   vars: *restore
   tasks:
+    - name: Set up the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      when: drill | default(false) | bool and not ansible_check_mode
+
     - name: Register cleanup of the staged data
       ansible.builtin.import_role: {name: evidence, tasks_from: undo}
       vars: {evidence_undo: [{role: restore, tasks_from: remove, vars: {restore_nodes: "{{ restore_nodes }}"}}]}
@@ -163,6 +163,14 @@
     - name: Finish the drill
       ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode
+
+    - name: Remove the drill's keys
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: remove_keys
+      vars:
+        drill_remove_keys_of: run
+      when: drill | default(false) | bool
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -5,10 +5,10 @@
 # Impact: the zone's clients must reconnect, and AP reads report stale. Losing another of three zones meanwhile costs CP its quorum.
 #   Alerts are silenced until two minutes after the zone is back.
 # Duration: the outage, plus the read-back and the zone's return.
-# Rollback: playbooks/health.yml (shows what is still down; a failed run brings the zone back by itself)
+# Rollback: playbooks/health.yml (shows what is still down; a failed or interrupted run brings the zone back by itself)
 # Command: holdfast-deploy run zone_drill -i INVENTORY -e drill_zone=b -e 'reason="quarterly drill"'
 #
-# If the run is interrupted, the isolation ends by itself, by default after four minutes. A host that was powered off stays off.
+# If the control machine dies, the isolation ends by itself within four minutes. A host that was powered off stays off.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
@@ -50,7 +50,6 @@
     drill_route_required: edges
     drill_regions: "{{ regions }}"
     drill_edges: "{{ public_edges }}"
-    drill_health_urls: ["https://{{ address }}:{{ edge_cp_port | int }}", "https://{{ address }}:{{ edge_ap_port | int }}"]
     drill_fallback_urls: "{{ drill_urls if public_domain else {} }}"
   tasks:
     - name: Check the client credentials
@@ -87,9 +86,8 @@
         drill_hosts: ["{{ inventory_hostname }}"]
         drill_writes_per_second: 5  # per zone and mode
         drill_reads_per_second: 3
-        drill_seconds: "{{ drill_isolation_seconds | int }}"
+        drill_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"  # a longer outage also takes longer to read back
         firewall_isolation_seconds: "{{ drill_isolation_seconds | int }}"  # noqa: var-naming[no-role-prefix] - passed on to role firewall
-        monitoring_silence_seconds: "{{ drill_isolation_seconds | int + 180 }}"  # noqa: var-naming[no-role-prefix] - passed on to role monitoring
       when: not ansible_check_mode
 
 - name: "6 Verify: measure without the zone"
@@ -114,6 +112,14 @@
     - name: Wait until its node votes and its edge serves
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
       when: not ansible_check_mode
+
+    - name: Remove the drill's keys
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: remove_keys
+      vars:
+        drill_remove_keys_of: run
+        drill_urls: "{{ drill_zone_target.urls }}"
 
     - name: Copy the writes that its node has missed
       ansible.builtin.include_role: {name: region, tasks_from: heal}

@@ -30,7 +30,7 @@ def play(
     """Run a playbook on the lab, as a user would."""
     given = ["-e", json.dumps(variables)] if variables else []
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", inventory, *arguments, *given]
-    return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, capture_output=True, text=True)
+    return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
 
 def vault() -> dict:

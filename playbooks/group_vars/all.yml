@@ -154,6 +154,7 @@ witness_port: 6379
 docker_engine_compose_files: "{{ ['witness.yaml'] if witness_here else [] }}"
 failover_by_itself: "{{ by | default('') in ['agents', 'itself'] }}"
 evidence_allows_failover: "{{ failover_by_itself }}"
+evidence_pause_seconds: "{{ 300 if witness_wanted | bool else 0 }}"
 
 # A host's open ports, certificates and services are the union over its groups. Each group's file in this directory defines its share.
 firewall_openings: >-
@@ -265,6 +266,7 @@ monitoring_fault: "{{ (lookup('ansible.builtin.file', drill_directory ~ '/record
 monitoring_since: "{{ monitoring_fault.at }}"
 monitoring_outage_seconds: "{{ (drill_report_result.stdout | from_json).rto_seconds | default(0, true) }}"
 monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partition', 'link'] else '' }}"
+monitoring_link_cut: "{{ monitoring_fault.kind == 'link' }}"
 # A recovered region's unreplicated writes are exported here before the resync overwrites them.
 region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"

@@ -72,6 +72,7 @@ docker_engine_kept_images: "{{ versions_known | map(attribute='images') | list +
 app_version_history: "{{ versions_known }}"
 versions_serving: "{{ groups.versions_serving | default([]) }}"
 drill_edge_port: "{{ edge_cp_port | int }}"
+drill_health_urls: ["https://{{ address }}:{{ edge_cp_port | int }}", "https://{{ address }}:{{ edge_ap_port | int }}"]
 # Per-zone URLs, so that the clients that evaluate a new version can measure each zone separately.
 drill_zones: >-
   {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving), cp=edge_cp_port | int, ap=edge_ap_port | int) }}

@@ -10,6 +10,13 @@
 - name: Check that clients could be served
   ansible.builtin.import_role: {name: region, tasks_from: can_serve}
 
+# The claim is the point of no return. Without one, the run stops before phase 5 and the fault is rolled back.
+- name: Wait for the claim
+  ansible.builtin.import_role:
+    name: region
+    tasks_from: claimed
+  when: not ansible_check_mode
+
 - name: "5 Switch: wait for the agents"
   when: not ansible_check_mode
   block:

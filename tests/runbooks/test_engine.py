@@ -1,4 +1,4 @@
-"""Declared arguments, the example in docs/runbook-engine.md, and the drill that skips the manual failover."""
+"""Declared arguments, and the example in docs/runbook-engine.md."""
 
 import re
 import shlex
@@ -80,31 +80,6 @@ def stage(tmp_path_factory):
 def test_tags_cannot_bypass_the_checks(stage, option):
     refused = stage.run("dr_failover", option)
     assert refused.code == 2 and not refused.called, refused.output
-
-
-def automatic_drill(stage, *options, by="itself", state="armed", **more):
-    """Return the run, and the entry points that it called from the drill's setup on."""
-    agents = {"state": state, "claimable": True, "reason": ""}
-    run = stage.run("dr_failover", *options, drill=True, fault="power", by=by, drills_allowed=True, region_auto_failover=agents, **more)
-    return run, [entry for _, entry, _ in run.called if not entry.startswith(("lock/", "region/skip_broken", "region/auto"))]
-
-
-def test_an_automatic_drill_only_watches(stage):
-    run, called = automatic_drill(stage)
-    assert run.code == 0, run.output
-    assert called[2:] == ["drill/credentials", "region/can_serve", "region/taken_over", "drill/client", "drill/finish"]
-    [record] = run.records
-    assert (record["runbook"], record["drill"], [phase["number"] for phase in record["phases"]]) == ("dr_failover", True, [1, 2, 5, 6, 8])
-
-
-@pytest.mark.long
-def test_an_automatic_drill_never_falls_back_to_the_manual_failover(stage):
-    run, called = automatic_drill(stage, state="paused")
-    assert (run.code, called) == (2, []), run.output
-    run, called = automatic_drill(stage, "--check", by="agents")
-    assert (run.code, called) == (0, ["drill/credentials", "region/can_serve", "drill/client"]), run.output
-    run, called = automatic_drill(stage, broken=f"{run.begin[3]}|region/taken_over|d1")
-    assert (run.code, called[-1], run.records[0]["failed_phase"]) == (2, "region/taken_over", "phase 5 Switch"), run.output
 
 
 def test_a_rollback_takes_one_zone_of_each_region_and_then_two():

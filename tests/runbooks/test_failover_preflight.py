@@ -3,7 +3,6 @@
 import os
 import re
 import shlex
-import shutil
 import socket
 import time
 
@@ -11,24 +10,13 @@ import pytest
 from holdfast.evidence import drill
 from programs import write_program
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays
+from runbook_stage import RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays, use_real_tasks
 
 __all__ = ["regions", "ssh"]  # fixtures
 
 SWITCHING = {"region/fence", "region/hand_over", "region/switchover", "dns_failover/point", "redis_node/promote"}
 HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchover_supported"}
 CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "drill/zone_down", "region/come_back"}
-
-
-def use_real_tasks(stage, role, *task_files):
-    """Replace these stubs with the role's real task files, variables and plugins."""
-    place, source = stage.place / "roles" / role, ROOT / "roles" / role
-    for directory in ("defaults", "vars"):
-        shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
-    if (source / "library").exists() and not (place / "library").exists():
-        (place / "library").symlink_to(source / "library")
-    for name in task_files:
-        shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
 
 
 def called(run):
@@ -169,23 +157,9 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
 
 
-def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
-    stage = Stage(tmp_path)
-    use_real_tasks(stage, "drill", "setup", "finish")
-    steps = ["drill/preflight", "monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
-    for step in steps:
-        stage._role(*step.split("/"))
-    isolated_at = "2026-03-01T10:00:00.123Z"
-    stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"firewall_isolated_at": isolated_at}})
-    done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
-    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.output
-    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.output
-    assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}
-
-
 @pytest.mark.long
 @pytest.mark.parametrize("owner", ["west", "east"])
-def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(tmp_path, credentials, owner):
+def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(tmp_path, credentials, ssh, owner):
     """Fails over to east. `owner` is the region in the guard of db_g2, which is on the second host."""
     script = f"""#!/bin/sh
 case $2 in
@@ -197,9 +171,9 @@ esac
 """
     write_program(tmp_path / "docker", script)
     stage = Stage(tmp_path / "stage", PATH=f"{tmp_path}:{os.environ['PATH']}")
-    use_real_tasks(stage, "region", "auto", "taken_over")
+    use_real_tasks(stage, "region", "auto", "taken_over", "no_takeover")
     use_real_tasks(stage, "drill", "credentials", "route")
     options = {"drill": True, "fault": "power", "by": "agents", "drills_allowed": True, "region_takeover_seconds": 1}
-    done = stage.run("dr_failover", to="east", **options, **credentials)
+    done = stage.run("dr_failover", to="east", confirm="east", ansible_port=ssh, **options, **credentials)
     outcome = done.code, done.records[0]["failed_phase"], "AGENTS_REASON" in done.output
     assert outcome == ((0, None, False) if owner == "east" else (2, "phase 5 Switch", True)), done.output

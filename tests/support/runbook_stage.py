@@ -111,6 +111,7 @@ ROLE_FACTS: dict[str, Any] = {
 }
 #: The action plugin that every stub role calls. It logs the call, and injects failures.
 CALL = """
+import json, os
 from pathlib import Path
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
@@ -119,10 +120,13 @@ class ActionModule(ActionBase):
         entry, host = self._task.args["entry"], task_vars["inventory_hostname"]
         if host in task_vars["dead"]:
             raise AnsibleConnectionFailure(f"{host} does not answer")
-        with Path(task_vars["stage_directory"], "called").open("a") as called:
-            call = f"{self._task.play.get_path().rpartition(':')[2]}|{entry}|{host}"
+        file, _, line = self._task.play.get_path().rpartition(":")
+        call, undoes = f"{line}|{entry}|{host}", file.endswith("put_back.yml")
+        with Path(task_vars["stage_directory"], "undone" if undoes else "called").open("a") as called:
             called.write(call + "\\n")
-        return {"failed": task_vars["broken"] == call, "msg": "as the test wants it"}
+        if number := task_vars.get("signals", {}).get(entry):
+            os.kill(json.loads(os.environ["HOLDFAST_RUN"])["pid"], number)
+        return {"failed": task_vars["broken"] in (call, entry), "msg": "as the test wants it"}
 """
 #: A stub for the module runbook_lock.
 LOCK = """
@@ -195,6 +199,9 @@ class Run:
         self.called = [
             (begin.index(int(line)), entry, host) for line, entry, host in (each.split("|") for each in called) if int(line) in begin
         ]
+        undone = (place / "undone").read_text().splitlines() if (place / "undone").exists() else []
+        #: The entry points that the rollback called, in order.
+        self.undone = [entry for entry, _ in itertools.groupby(each.split("|")[1] for each in undone)]
         self.reached = sorted({play for play, _, _ in self.called})
         self.records = [json.loads(path.read_text()) | {"run": path.parent.name} for path in place.glob("evidence/*/record.json")]
 
@@ -305,6 +312,7 @@ class Stage:
             "evidence_directory": f"{place}/evidence",
             "drill_directory": str(place),
             "drill_urls": {},
+            "monitoring_away": "east",
             "backup_wanted": True,
             "acme_names": ["cp.example.net"],
             "acme_orders_here": "{{ inventory_hostname == 'o1' }}",
@@ -325,7 +333,10 @@ class Stage:
         return place / "hosts.yml"
 
     def run(self, runbook: str, *options: str, dead: tuple[str, ...] = (), without: tuple[str, ...] = (), **more: Any) -> Run:
-        """Run a runbook. `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails."""
+        """Run a runbook. `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails.
+
+        `broken` can also be an entry point. `signals` maps entry points to the signal that the run receives when they are called.
+        """
         place = self.place / str(next(self.numbers))
         (place / "evidence").mkdir(parents=True)
         given = {"reason": "a run on a stage", **RUNBOOK_ARGUMENTS[runbook], **more}
@@ -345,6 +356,17 @@ class Stage:
     def clean_run(self, runbook: str) -> Run:
         """A complete run without injected failures."""
         return self.run(runbook)
+
+
+def use_real_tasks(stage, role, *task_files):
+    """Replace these stubs with the role's real task files, variables and plugins."""
+    place, source = stage.place / "roles" / role, ROOT / "roles" / role
+    for directory in ("defaults", "vars"):
+        shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
+    if (source / "library").exists() and not (place / "library").exists():
+        (place / "library").symlink_to(source / "library")
+    for name in task_files:
+        shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
 
 
 #: The rollback step that role `region` registers before it closes an open zone.

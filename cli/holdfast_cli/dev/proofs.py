@@ -79,6 +79,7 @@ GROUPS = {
         [*LAB, "drill", "--zone", "b"],
     ),
     "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
+    "aborted_drills": with_witness("region drills that are refused, fail, are interrupted or die", [*proof("aborted_drills"), "-x"]),
     "distance": with_witness(
         "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-x"]
     ),

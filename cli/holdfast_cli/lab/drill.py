@@ -68,7 +68,7 @@ def main(automatic: bool = False) -> int:
         report.fail(problem)
         return 1
     except KeyboardInterrupt:
-        print(f"\nInterrupted. {LAB} create restores power; {LAB} drill then checks the lab and says how to continue.")
+        print(f"\nInterrupted. {LAB} drill checks the lab and says how to continue.")
         return 130
     return _summarize(runs)
 
@@ -88,7 +88,7 @@ def lose_zone(zone: str) -> int:
         report.fail(problem)
         return 1
     except KeyboardInterrupt:
-        print("\nInterrupted. The zone comes back by itself within four minutes; then run the same command again.")
+        print(f"\nInterrupted. {LAB} status shows whether the zone is back.")
         return 130
     return _summarize({"Zone drill": run})
 

@@ -65,6 +65,7 @@ def drill_zone_plan(
         "region": region,
         "host": lost["host"],
         "edge": list(targets[zone, "cp"]),
+        "urls": {mode: "https://{}:{}".format(*targets[zone, mode]) for mode in MODES},
         "left": left,
         "writers": [f"{name}-{mode}" for name, mode in targets],
         "probe_options": [*options, f"--lost-zone={zone}", *(f"--fallback={mode}={url}" for mode, url in fallbacks.items())],

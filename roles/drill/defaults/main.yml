@@ -27,3 +27,4 @@ drill_regions: {}
 drill_edges: {}
 drill_health_urls: []
 drill_fallback_urls: {}
+drill_remove_keys_of: all

@@ -18,7 +18,7 @@ argument_specs:
       drill_power_on_command:
         type: str
         default: ""
-        description: The command that powers them on again, which a zone drill with fault=power needs.
+        description: The command that powers them on again. A zone drill with fault=power needs it, and so does the rollback of a region drill.
       drill_hosts:
         type: list
         elements: str
@@ -73,7 +73,7 @@ argument_specs:
       drill_region:
         type: str
         default: ""
-        description: The active region, which the extracts come from.
+        description: The active region, for `beside` and `standby`.
       drill_epoch:
         type: int
         default: 0
@@ -107,7 +107,7 @@ argument_specs:
       drill_boot_seconds:
         type: int
         default: 900
-        description: How long a zone drill waits for a host that it has powered on.
+        description: How long a drill waits for a host that it has powered on.
       drill_regions:
         type: dict
         default: {}
@@ -125,6 +125,11 @@ argument_specs:
         type: dict
         default: {}
         description: By mode, where the lost zone's clients reconnect; empty for another zone's edge.
+      drill_remove_keys_of:
+        type: str
+        default: all
+        choices: [all, run]
+        description: Whose keys `remove_keys` deletes, those of all runs in the evidence directory or only this run's.
   preflight: *main
   credentials:
     short_description: Check that the control machine has the client token and the CA certificate, and reaches the service
@@ -171,3 +176,5 @@ argument_specs:
   zone_down: *main
   zone_measure: *main
   zone_up: *main
+  standby: *main
+  remove_keys: *main

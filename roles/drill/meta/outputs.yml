@@ -5,4 +5,4 @@ drill_replay_result: {from: replay, description: Command result of replaying the
 drill_report_result: {from: end, description: "Command result of the drill's evaluation, as JSON."}
 drill_zone_target: {from: zone_plan, description: "The `host` and `region` of the zone to fail, and what keeps serving (`left`)."}
 drill_zone_steps: {from: zone_plan, description: "The zone drill's steps, for the confirmation prompt."}
-drill_isolation_seconds: {from: zone_plan, description: How long the zone stays isolated if the run is interrupted.}
+drill_isolation_seconds: {from: zone_plan, description: How long the zone stays isolated if the control machine dies.}

@@ -1,8 +1,25 @@
 - name: Run preflight checks before anything is silenced
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Silence alerts during the drill
-  ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
+- name: Register the end of the silence, however the drill stops
+  ansible.builtin.set_stats:
+    data:
+      holdfast_evidence:
+        undo:
+          - role: monitoring
+            tasks_from: expire
+            always: true
+            vars: {monitoring_resolve_seconds: 0}
+
+- name: Silence alerts while the drill runs
+  ansible.builtin.include_role:
+    name: monitoring
+    tasks_from: silence
+  vars:
+    monitoring_silence_seconds: "{{ __drill_silence_seconds }}"
+    monitoring_renewal:
+      heartbeat_file: "{{ drill_directory }}/.heartbeat"
+      limit_seconds: "{{ drill_seconds | int }}"
 
 - name: Start the probe
   ansible.builtin.import_tasks: start.yml
@@ -12,7 +29,7 @@
   block:
     - name: Register the rollback of the partition
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {undo: [{role: firewall, tasks_from: rejoin}]}}
+        data: {holdfast_evidence: {undo: [{role: firewall, tasks_from: rejoin, first: true}]}}
 
     - name: Isolate the hosts
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}

@@ -1,49 +1,45 @@
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Start the probe, then inject the fault
+- name: Start the probe and measure a baseline
+  ansible.builtin.import_tasks: probe.yml
+
+- name: Register the client test that ends a rollback
+  ansible.builtin.set_stats:
+    data:
+      holdfast_evidence:
+        undo:
+          - role: drill
+            tasks_from: rolled_back
+            vars:
+              drill_directory: "{{ drill_directory }}"
+              drill_remove_keys_of: run
+              drill_urls: "{{ drill_zone_target.urls if __drill_is_zone_drill else drill_urls }}"
+
+- name: Register the rollback of the power-off
+  ansible.builtin.set_stats:
+    data:
+      holdfast_evidence:
+        undo:
+          - role: drill
+            tasks_from: power_on
+            first: true
+            vars:
+              drill_directory: "{{ drill_directory }}"
+              drill_power_on_command: "{{ drill_power_on_command }}"
+  when: drill_fault == 'power' and inventory_hostname in drill_hosts
+
+- name: Record the time of the fault
+  ansible.builtin.set_stats:
+    data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': now(utc=true).isoformat(timespec='milliseconds') ~ 'Z'}) }}"}}
+  run_once: true
+
+# The command outlives Ctrl-C, and power_on.yml waits for its lock. Otherwise a host could go down after the rollback has found it running.
+- name: Power off the hosts
+  ansible.builtin.command:
+    argv: "{{ ['setsid', '--wait', 'flock', '--close', drill_directory] + drill_power_off_command | split + drill_hosts }}"
   delegate_to: localhost
   become: false
   run_once: true
-  block:
-    - name: Start the probe
-      ansible.builtin.shell:
-        cmd: >-
-          nohup setsid {{ (__drill_measuring_run + __drill_options) | map('quote') | join(' ') }}
-          > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1 < /dev/null &
-          echo $! > {{ (drill_directory ~ '/probe.pid') | quote }}
-        executable: /bin/bash
-      vars:
-        __drill_options:
-          - --rate={{ drill_writes_per_second | int }}
-          - --read-rate={{ drill_reads_per_second | int }}
-          - --duration={{ drill_seconds | int }}
-          - --realtime
-          - --lock-and-counter
-          - --keep-alive
-          - --out={{ __drill_file }}
-      changed_when: true
-
-    - name: Wait for an acknowledged write through each target
-      ansible.builtin.wait_for:
-        path: "{{ __drill_file }}"
-        search_regex: '"op": ?"write",.*"writer": ?"{{ item }}".*"outcome": ?"ok"'
-        timeout: 20
-        msg: >-
-          No write of the client {{ item }} was acknowledged within 20 s; see probe.log and probe.jsonl in {{ drill_directory }}. If no region is serving
-          because an earlier drill stopped before the promotion, run the runbook again without -e drill=true.
-      loop: "{{ __drill_writers }}"
-
-    - name: Measure a baseline
-      ansible.builtin.wait_for:
-        timeout: 5
-
-    - name: Record the time of the fault
-      ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': now(utc=true).isoformat(timespec='milliseconds') ~ 'Z'}) }}"}}
-
-    - name: Power off the hosts
-      ansible.builtin.command:
-        argv: "{{ drill_power_off_command | split + drill_hosts }}"
-      changed_when: true
-      when: drill_fault == 'power'
+  changed_when: true
+  when: drill_fault == 'power'

@@ -1,9 +1,9 @@
-# These tasks contact no host, because the host of the drilled zone may be powered off.
-- name: Let the clients run without the zone
-  ansible.builtin.wait_for:
-    timeout: "{{ drill_outage_seconds | int }}"
-  delegate_to: localhost
-  become: false
+# With fault=power these tasks contact no host, because the zone's host is off.
+- name: Let the clients run without the zone, a minute at a time
+  ansible.builtin.include_tasks: zone_wait.yml
+  loop: "{{ range(0, drill_outage_seconds | int, 60) | list }}"
+  loop_control:
+    loop_var: __drill_elapsed_seconds
 
 - name: Read back every write through the other zones, and evaluate
   ansible.builtin.import_tasks: end.yml

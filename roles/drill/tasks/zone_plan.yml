@@ -22,17 +22,8 @@
   failed_when: false  # the plan reports a host that failed
   check_mode: false
 
-# No certificate check: the host queries its own edge, whose certificate may be for another name.
 - name: Read the health of each zone's edge
-  ansible.builtin.uri:
-    url: "{{ item }}/health"
-    validate_certs: false
-    use_proxy: false
-    timeout: 5
-  loop: "{{ drill_health_urls }}"
-  register: __drill_health
-  failed_when: false  # the plan reports an edge that failed
-  check_mode: false
+  ansible.builtin.import_tasks: edge_health.yml
 
 - name: Share the results with the other hosts
   ansible.builtin.set_fact:
@@ -43,8 +34,7 @@
     drill_zone_target: >-
       {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__drill_zone_report')))
          | drill_zone_plan(drill_zone | string, drill_regions, drill_edges, drill_fallback_urls) }}
-    # The isolation must also outlast reading back the probe's writes, which takes longer after a longer outage.
-    drill_isolation_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"
+    drill_isolation_seconds: "{{ __drill_fault_limit_seconds }}"
   run_once: true
 
 - name: Check that the region can do without the zone
@@ -62,6 +52,6 @@
         measure for {{ drill_outage_seconds | int }} s, read back every write, and bring it back
       - "Meanwhile only {{ drill_zone_target.left | join(', ') }} serve, and alerts are silenced"
       - >-
-        If this run is interrupted,
-        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself after ' ~ drill_isolation_seconds ~ ' s' }}
+        A failure or Ctrl-C brings it back. If this machine dies,
+        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself within ' ~ drill_isolation_seconds ~ ' s' }}
   run_once: true

@@ -1,4 +1,4 @@
-# The inverse of zone_down.yml, and its rollback. Safe to repeat.
+# The inverse of zone_down.yml. Safe to repeat.
 - name: End the isolation
   ansible.builtin.include_role: {name: firewall, tasks_from: rejoin}
   when: drill_fault == 'partition'

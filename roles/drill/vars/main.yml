@@ -1,4 +1,4 @@
-__drill_python: [env, "PYTHONPATH={{ playbook_dir }}/../app/src", "{{ ansible_playbook_python }}", -m, holdfast]
+__drill_python: [env, "PYTHONPATH={{ role_path | realpath }}/../../app/src", "{{ ansible_playbook_python }}", -m, holdfast]
 __drill_file: "{{ drill_directory }}/probe.jsonl"
 __drill_client_arguments: >-
   {{ ['--ca-file', drill_ca_file, '--token-file', drill_authorization_file] + drill_resolvers | map('regex_replace', '^', '--resolver=') }}
@@ -23,6 +23,11 @@ __drill_cut_off: "{{ 'localhost' | extract(hostvars, '__drill_no_route') | defau
 __drill_route_problem: >-
   the control machine reaches no edge ({{ drill_edge_addresses | join(', ') }}, port {{ drill_edge_port | int }}). A jump host carries only SSH.
   Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.
+
+# If the control machine dies, both the end of a network fault and a page must follow within five minutes. Alertmanager can take a minute to notice that a
+# silence has expired.
+__drill_fault_limit_seconds: 240
+__drill_silence_seconds: 180
 
 # The settings that differ in a zone drill, which is recognized by the fact from zone_plan.yml.
 __drill_is_zone_drill: "{{ drill_zone_target is defined }}"

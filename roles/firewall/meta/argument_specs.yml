@@ -54,3 +54,6 @@ argument_specs:
   isolate: *main
   cut_link: *main
   rejoin: *main
+  persist:
+    short_description: Remove the time limit of an isolation, or fail if it has already ended
+    options: {}

@@ -14,4 +14,5 @@ __firewall_reached_port: >-
   {{ (__firewall_connection.stdout.split() | last if __firewall_connection.stdout | default('') is match('(?!UNKNOWN).')
       else ansible_port | default(firewall_ssh_port | int, true)) | int }}
 # A time-limited isolation is written to /run, so that a reboot ends it. Only the file in /etc is loaded at boot.
-__firewall_isolation_file: "{{ '/run/holdfast-isolation.nft' if firewall_isolation_seconds | int else '/etc/holdfast/firewall/isolation.nft' }}"
+__firewall_timed_isolation_file: /run/holdfast-isolation.nft
+__firewall_isolation_file: "{{ __firewall_timed_isolation_file if firewall_isolation_seconds | int else '/etc/holdfast/firewall/isolation.nft' }}"

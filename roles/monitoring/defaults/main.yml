@@ -28,6 +28,9 @@ monitoring_data_directories: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/ho
 monitoring_silenced: [none]
 monitoring_silence_seconds: 600
 monitoring_silence_reason: planned work
+monitoring_renewal: {}
+monitoring_resolve_seconds: 60
+monitoring_link_cut: false
 monitoring_away: ""
 monitoring_away_seconds: 3600
 monitoring_outage_seconds: 0

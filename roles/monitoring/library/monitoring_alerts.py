@@ -1,6 +1,7 @@
 """An Ansible module for the control machine that manages silences and reports which alerts fired.
 
 Returns:
+    silences (dict): Alertmanager's URL -> the IDs of the silences created on it.
     fired (dict, with since): Alert with its labels -> seconds after `since`, the first one first.
     missed (list, with since): Those of `awaited` that did not fire.
 """
@@ -24,6 +25,7 @@ ARGUMENT_SPEC = {
     "silence": {"type": "list", "elements": "str", "default": []},  # Regions. `none` is for alerts of no region. The heartbeat goes on.
     "seconds": {"type": "int", "default": 600},  # when the silence ends by itself
     "unsilence": {"type": "list", "elements": "str", "default": []},  # regions whose silences to expire
+    "resolve_seconds": {"type": "int", "default": 0},  # before that, how long to wait for the critical alerts under them to resolve
     "reason": {"type": "str", "default": "planned work"},  # the silence's comment
     "since": {"type": "str", "default": ""},  # A timestamp. Returns the alerts that fired since then.
     "awaited": {"type": "list", "elements": "str", "default": []},  # alerts that must fire, such as `RegionUnseen east`; for two minutes
@@ -42,18 +44,39 @@ def matchers(region: str) -> list[dict[str, Any]]:
     return [own, {"name": "severity", "value": "critical|warning", "isRegex": True, "isEqual": True}]
 
 
+def silences_of(alertmanager: Monitor, region: str) -> list[str]:
+    """The IDs of Holdfast's silences for the region. Those of operators are left alone."""
+    ours = [one for one in alertmanager.json("/api/v2/silences") if one["createdBy"] == AUTHOR and one["status"]["state"] != "expired"]
+    return [one["id"] for one in ours if sorted(one["matchers"], key=lambda matcher: matcher["name"]) == matchers(region)]
+
+
 def unsilence(alertmanager: Monitor, region: str, but: str = "") -> None:
-    for silence in alertmanager.json("/api/v2/silences"):
-        ours = silence["createdBy"] == AUTHOR and silence["status"]["state"] != "expired" and silence["id"] != but
-        if ours and sorted(silence["matchers"], key=lambda one: one["name"]) == matchers(region):
-            alertmanager.page(f"/api/v2/silence/{silence['id']}", "DELETE")
+    for silence_id in silences_of(alertmanager, region):
+        if silence_id != but:
+            alertmanager.page(f"/api/v2/silence/{silence_id}", "DELETE")
 
 
-def silence(alertmanager: Monitor, region: str, seconds: int, reason: str) -> None:
-    """Creates a silence, replacing any earlier one for the region."""
+def would_page(alertmanager: Monitor, regions: list[str]) -> bool:
+    """Whether Holdfast's silences for these regions hold back a critical alert."""
+    silenced = [region for region in regions if silences_of(alertmanager, region)]
+    firing = [alert["labels"] for alert in alertmanager.json("/api/v2/alerts")]
+    return any(labels.get("severity") == "critical" and labels.get("region", NONE) in silenced for labels in firing)
+
+
+def wait_until_resolved(alertmanagers: list[Monitor], regions: list[str], seconds: int) -> None:
+    """An alert resolves a scrape and an evaluation after its cause, and would page if its silence ended in between."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end and any(each(alertmanagers, partial(would_page, regions=regions))):
+        time.sleep(2)
+
+
+def silence(alertmanager: Monitor, region: str, seconds: int, reason: str) -> str:
+    """Creates a silence, replacing any earlier one for the region. Returns its ID."""
     begin, end = (datetime.fromtimestamp(time.time() + later, UTC).isoformat() for later in (0, seconds))
     body = {"matchers": matchers(region), "startsAt": begin, "endsAt": end, "createdBy": AUTHOR, "comment": reason}
-    unsilence(alertmanager, region, but=alertmanager.json("/api/v2/silences", "POST", body)["silenceID"])
+    silence_id: str = alertmanager.json("/api/v2/silences", "POST", body)["silenceID"]
+    unsilence(alertmanager, region, but=silence_id)
+    return silence_id
 
 
 def fired(prometheus: Monitor, since: float) -> dict[str, int]:
@@ -121,8 +144,9 @@ def main() -> None:
             result["fired"], result["missed"] = seen_by_any(prometheuses, since, given["awaited"])
         # Alertmanagers gossip silences, but update each one in case they are partitioned.
         alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in addresses]
-        for region in given["silence"]:
-            each(alertmanagers, partial(silence, region=region, seconds=given["seconds"], reason=given["reason"]))
+        create = partial(silence, seconds=given["seconds"], reason=given["reason"])
+        result["silences"] = dict(each(alertmanagers, lambda one: (one.url, [create(one, region) for region in given["silence"]])))
+        wait_until_resolved(alertmanagers, given["unsilence"], given["resolve_seconds"])
         for region in given["unsilence"]:
             each(alertmanagers, partial(unsilence, region=region))
     except (OSError, ValueError) as error:

@@ -206,6 +206,21 @@ argument_specs:
         type: str
         default: planned work
         description: The silence's comment.
+      monitoring_renewal:
+        type: dict
+        default: {}
+        description: Renew the silence while the runbook engine keeps `heartbeat_file` fresh, for at most `limit_seconds`.
+  expire:
+    short_description: Expires the silences that drills have left. Only warns if no monitor responds
+    options:
+      monitoring_asked: *asked
+      monitoring_password: *password
+      monitoring_ca_file: *ca
+      monitoring_silenced: *silenced
+      monitoring_resolve_seconds:
+        type: int
+        default: 60
+        description: How long to wait for silenced critical alerts to resolve before their silence is expired.
   unsilence:
     short_description: Expires the silences and adds the alerts that fired to the run's record
     options:
@@ -222,6 +237,10 @@ argument_specs:
         type: str
         default: ""
         description: The region that a drill took down. RegionUnseen must have fired for it.
+      monitoring_link_cut:
+        type: bool
+        default: false
+        description: Whether only the link between the regions was cut. RegionUnseen then counts for either, as each monitor misses the other side.
       monitoring_away_seconds:
         type: int
         default: 3600

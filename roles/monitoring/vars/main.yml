@@ -50,4 +50,5 @@ __monitoring_edge_metrics:
   - haproxy_process_max_connections
 # The alerts that a drill must trigger. ServiceDown needs 30 seconds plus the next evaluation, so a short outage does not fire it.
 __monitoring_awaited: >-
-  {{ (['RegionUnseen ' ~ monitoring_away] if monitoring_away else []) + (['ServiceDown'] if monitoring_outage_seconds | float > 90 else []) }}
+  {{ ([__monitoring_unseen] if monitoring_away else []) + (['ServiceDown'] if monitoring_outage_seconds | float > 90 else []) }}
+__monitoring_unseen: "{{ 'RegionUnseen' if monitoring_link_cut | bool else 'RegionUnseen ' ~ monitoring_away }}"

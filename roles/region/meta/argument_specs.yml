@@ -117,7 +117,7 @@ argument_specs:
     options: {}
   taken_over:
     short_description: Wait until the agents have promoted this region
-    options:
+    options: &takeover
       region_takeover_seconds:
         type: int
         default: 90
@@ -153,3 +153,6 @@ argument_specs:
         type: str
         default: "{{ redis_node_advertise_address | default('') }}"
         description: This host's address as the other region reaches it; empty for the address of its nodes.
+  claimed:
+    short_description: Wait until the agents have claimed the witness for this region
+    options: *takeover

@@ -9,13 +9,6 @@
   delay: 1
   failed_when: false  # the next tasks report why the region was not promoted
 
-# The condition must be the same on every host, because only the first one reads the state.
 - name: Explain why nothing took over
+  ansible.builtin.include_tasks: no_takeover.yml
   when: ansible_play_hosts | map('extract', hostvars, ['__region_owner', 'stdout']) | reject('eq', region) | length > 0
-  block:
-    - name: Read the state of automatic failover
-      ansible.builtin.import_tasks: auto.yml
-
-    - name: Fail with the agents' reason
-      ansible.builtin.fail:
-        msg: "{{ region }} did not take over ({{ region_auto_failover.state }}): {{ region_auto_failover.reason }}. Run dr_failover without drill and by."

@@ -112,7 +112,7 @@ def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
     assert succeeded(other.run("python3", "-c", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
 
 
-def test_an_isolation_with_a_time_limit_ends_by_itself(neighbours):
+def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persistent(neighbours):
     host, other = neighbours
     for number, machine in enumerate(neighbours, 1):
         succeeded(machine.run("ip", "address", "add", f"192.0.2.{number}/24", "dev", "up0"))
@@ -125,3 +125,10 @@ def test_an_isolation_with_a_time_limit_ends_by_itself(neighbours):
     assert not (host.etc / "holdfast/firewall/isolation.nft").exists(), "a timed isolation must not survive a reboot"
     succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolation_seconds=1)))
     assert reached(5001) == ["yes"]
+    persistent = host.etc / "holdfast/firewall/isolation.nft"
+    persistent.parent.mkdir(parents=True, exist_ok=True)
+    assert host.play("firewall", "persist", **VARIABLES).returncode == 2 and not persistent.exists(), "it has already ended"
+    succeeded(host.run("nft", "--file", "/run/holdfast-isolation.nft"))
+    succeeded(host.play("firewall", "persist", **VARIABLES))
+    assert "expires" not in succeeded(host.run("nft", "list", "table", "inet", "holdfast_isolation")).stdout
+    assert persistent.exists() and reached(5001, 22) == ["no", "yes"]

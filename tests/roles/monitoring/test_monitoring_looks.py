@@ -1,7 +1,9 @@
 """The queries that the checklist and the drills send to a monitor, against a real Prometheus and Alertmanager."""
 
+import json
 import os
 import subprocess
+import sys
 import time
 from contextlib import contextmanager
 
@@ -180,6 +182,38 @@ def test_a_silence_covers_its_region_but_not_the_heartbeat(alertmanager):
     alerts.unsilence(alertmanager, "east")
     assert not silenced(alertmanager, alertname="HostDown", region="east", severity="warning")
     assert silenced(alertmanager, alertname="NoStandby", severity="warning")
+
+
+def test_only_a_critical_alert_under_our_silence_delays_its_end(alertmanager):
+    alerts.silence(alertmanager, "south", 60, "a drill")
+    assert silenced(alertmanager, alertname="NodeDown", region="south", severity="warning")
+    assert not alerts.would_page(alertmanager, ["south"])
+    assert silenced(alertmanager, alertname="RegionUnseen", region="south", severity="critical")
+    assert alerts.would_page(alertmanager, ["south"])
+    alerts.unsilence(alertmanager, "south")
+    assert not alerts.would_page(alertmanager, ["south"])
+
+
+@pytest.mark.parametrize("ending", ["dies", pytest.param("hangs", marks=pytest.mark.long)])
+def test_a_silence_is_renewed_until_the_drill_dies_or_hangs(alertmanager, tmp_path, ending):
+    (heartbeat := tmp_path / "heartbeat").touch()
+    silence = alerts.silence(alertmanager, "north", 600, "a drill")
+    job = {"silences": {alertmanager.url: [silence]}, "seconds": 3, "limit_seconds": 5 if ending == "hangs" else 120}
+    job |= {"heartbeat_file": str(heartbeat), "username": "holdfast", "password": "anything", "ca_file": ""}
+    subprocess.run([sys.executable, ROOT / "roles/monitoring/files/renew-silences"], input=json.dumps(job), text=True, check=True)
+    ends = set()
+
+    def renewed_twice():
+        ends.add(alertmanager.json(f"/api/v2/silence/{silence}")["endsAt"])
+        return len(ends) > 2
+
+    def expired():
+        os.utime(heartbeat, None if ending == "hangs" else (0, 0))
+        return not alerts.silences_of(alertmanager, "north")
+
+    until(renewed_twice, "the silence was not renewed")
+    assert alerts.silences_of(alertmanager, "north") == [silence]
+    until(expired, "the silence did not expire")
 
 
 def test_fired_alerts_are_found_while_one_monitor_is_down(monitor, monkeypatch):

@@ -2,5 +2,5 @@
 # names as arguments. If it is empty, such drills are refused.
 drill_power_off_command: ""
 
-# The command that powers them on again, for zone drills with fault=power. It must also succeed for a host that is already on.
+# The command that powers them on again, after a zone drill and when a region drill is rolled back. It must be harmless for a host that is already on.
 drill_power_on_command: ""
