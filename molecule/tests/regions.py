@@ -12,6 +12,8 @@ STALLED = "not measured: the probe itself stalled"
 #: A generic failure reason. A drill's record lists it next to the specific reason whenever the RTO and RPO check fails.
 EVALUATION = "the runbook failed in the task: Check RTO and RPO"
 ATTEMPTS = 3
+#: The lab's limit on the loss window of a failover, which is stricter than the drill's own target.
+LOSS_WINDOW_SECONDS = 5
 REGION = ["holdfast", "region"]
 
 
@@ -31,7 +33,12 @@ def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
 
 
 def only_stalled(record: dict) -> bool:
-    """Whether the drill failed only because its probe (the measuring client) stalled, as happens on a busy machine."""
+    """Whether the drill failed only because its probe (the measuring client) stalled, as happens on a busy machine.
+
+    A forbidden loss or a consistency violation is a reason of its own, even after a stall.
+    """
+    if record.get("min_loss_window_seconds", 0) >= LOSS_WINDOW_SECONDS:
+        return False
     reasons = [reason for reason in record.get("reasons", []) if not reason.startswith(EVALUATION)]
     return bool(reasons) and all(reason.startswith(STALLED) for reason in reasons)
 

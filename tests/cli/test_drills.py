@@ -326,3 +326,8 @@ def test_measured_drill_retries_a_stalled_drill_and_fails_without_a_measurement(
     with contextlib.nullcontext() if passes else pytest.raises(AssertionError):
         regions.measured_drill(drill, lambda: undone.append(True))
     assert not remaining and len(undone) == len(attempts) - 1
+
+
+@pytest.mark.parametrize(("window", "retried"), [(0.2, True), (6, False)])
+def test_a_stalled_failover_is_not_retried_if_it_lost_too_much(window, retried):
+    assert regions.only_stalled({"reasons": STALL, "min_loss_window_seconds": window}) is retried

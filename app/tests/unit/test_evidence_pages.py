@@ -158,7 +158,11 @@ def several(root: Path) -> Path:
     make_report(root / "20260301T100000Z-dr_failover", started=at(1), ended=at(25))
     make_report(root / "20260302T100000Z-dr_failover", started=at(86400), ended=at(86500), targets={"rto_seconds": 5})
     make_report(
-        root / "20260303T100000Z-dr_failback", runbook="dr_failback", started=at(2 * 86400), ended=at(2 * 86400 + 50)
+        root / "20260303T100000Z-dr_failback",
+        runbook="dr_failback",
+        started=at(2 * 86400),
+        ended=at(2 * 86400 + 50),
+        targets={"lost_acked_total": 2},
     )
     write(root / "20260304T100000Z-rotate", record(runbook="rotate", drill=False, started=at(3 * 86400)))
     write(root / "20260305T100000Z-dr_failback", record(runbook="dr_failback", started=at(4 * 86400), ended=None))

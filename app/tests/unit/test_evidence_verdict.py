@@ -309,8 +309,10 @@ def test_an_unmeasured_drill_never_passes(tmp_path: Path, case: str) -> None:
     code, result = run_report(write(tmp_path / "d", record(), made()))
     assert (code, result["verdict"], result["measured"]) == (4, "failed", False)
     assert any(reason in r and r.startswith("not measured: ") for r in result["reasons"]), result["reasons"]
-    for name in ("rto_seconds", "rpo_seconds", "lost_acked_writes", "lost_acked_after_fault", "refused_seconds"):
+    for name in ("rto_seconds", "rpo_seconds", "refused_seconds"):
         assert result[name] is None
+    only_timings = case.startswith(("stalled", "clock", "left out"))
+    assert result["lost_acked_writes"] == result["lost_acked_after_fault"] == (0 if only_timings else None)
     assert "not measured" in (tmp_path / "d/report.html").read_text()
 
 

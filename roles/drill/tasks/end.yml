@@ -7,10 +7,14 @@
     - name: Stop the probe
       ansible.builtin.shell:
         cmd: |
+          set -euo pipefail
           pid=$(cat {{ (drill_directory ~ '/probe.pid') | quote }})
           kill -USR1 "$pid" 2>/dev/null || true
           for _ in $(seq 400); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
-          ! kill -0 "$pid" 2>/dev/null
+          if kill -0 "$pid" 2>/dev/null; then
+            echo "The probe did not stop within 40 s, so its log is incomplete. Run kill -KILL $pid, then repeat the drill." >&2
+            exit 1
+          fi
           rm {{ (drill_directory ~ '/probe.pid') | quote }}
         executable: /bin/bash
       changed_when: true
@@ -26,7 +30,7 @@
       retries: 3
       delay: 2
 
-    # 3: a target was missed; 4: it was not measured. The report in the evidence directory has the details.
+    # 3: a target was missed or a guarantee broken; 4: it was not measured. The report in the evidence directory has the details.
     - name: Evaluate the drill
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"

@@ -27,6 +27,7 @@ LIMITS = {
     "refused_seconds": "refused_seconds",
 }
 FIGURES = (*LIMITS, "loss_window_seconds")
+LOSS_COUNTS = ("lost_acked_total", "lost_acked_writes", "lost_acked_after_fault")
 MAX_BYTES = 8 << 20
 
 
@@ -76,6 +77,11 @@ class Drill:
     def evaluated(self) -> bool:
         """Whether `holdfast evidence report` has processed this record."""
         return isinstance(self.raw.get("measured"), bool)
+
+    @property
+    def planned(self) -> bool:
+        """Whether the run involved neither a failover nor a fault."""
+        return self.runbook != "dr_failover" and self.fault_kind not in ("power", "partition", "link")
 
     @property
     def shown_verdict(self) -> str:
@@ -185,7 +191,7 @@ def parse(raw: Any, name: str) -> Drill:
         fault_at=_time(fault, "at"),
         run_verdict=run_verdict if run_verdict in VERDICTS else verdict,
         verdict=verdict,
-        targets=DEFAULT_TARGETS | _limits(raw, "targets"),
+        targets=_targets(runbook, _limits(raw, "targets")),
         aims=_limits(raw, "aims"),
         measured=raw.get("measured") is True,
     )
@@ -196,6 +202,18 @@ def number(value: Any) -> float | None:
     if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value < 1e100:
         return None
     return float(value)
+
+
+def _targets(runbook: str, given: dict[str, float]) -> dict[str, float]:
+    """Add the default targets. A switchover may lose only the writes that a target in LOSS_COUNTS allows.
+
+    An RPO target allows none: every record has one, and it is meant for failovers.
+    """
+    if runbook != "dr_failback" or "lost_acked_total" in given:
+        return DEFAULT_TARGETS | given
+    if given.keys() & LOSS_COUNTS:
+        return DEFAULT_TARGETS | {"lost_acked_writes": 0.0, "lost_acked_after_fault": 0.0} | given
+    return DEFAULT_TARGETS | {"lost_acked_total": 0.0} | given
 
 
 def _limits(raw: dict[str, Any], key: str) -> dict[str, float]:

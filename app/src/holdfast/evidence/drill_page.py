@@ -6,7 +6,7 @@ from typing import Any
 
 from .drill import LIMITS, Drill
 from .drill_tables import about, clients, facts, lock_and_counter, modes, phases, probe_details, repeat
-from .evaluation import NAMES, Evaluation, met
+from .evaluation import NAMES, NOT_MEASURED, Evaluation, met
 from .formatting import count, day, duration
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
@@ -49,7 +49,7 @@ def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evalua
 
 def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> Html:
     shown = evaluation.verdict
-    if shown == "failed" and measurement is not None and not evaluation.measured and drill.run_verdict == "passed":
+    if shown == "failed" and evaluation.exit_code == NOT_MEASURED and drill.run_verdict == "passed":
         shown = "unmeasured"
     class_, words = VERDICTS[shown]
     return tag(
@@ -68,20 +68,22 @@ def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluati
 def _summary(measurement: Measurement | None) -> str:
     if measurement is None:
         return "No probe measured this run, so the verdict reflects only the runbook's result."
-    if not measurement.measured:
-        return "The probe's data is missing or unreliable. A drill cannot pass without measurements."
     numbers = measurement.numbers()
+    if numbers["lost_acked_total"] is None:
+        return "The probe's data is missing or unreliable. A drill cannot pass without measurements."
     sentence = f"Writes recovered in {duration(numbers['rto_seconds'])}"
-    if not all(mode.recovered for mode in measurement.modes):
+    if not measurement.measured:
+        sentence = "The probe's timings are unreliable"
+    elif not all(mode.recovered for mode in measurement.modes):
         sentence = f"Writes were unavailable for at least {duration(numbers['rto_seconds'])}"
     lost = int(numbers["lost_acked_total"] or 0)
     written = sum(mode.acknowledged for mode in measurement.modes)
     loss = "none were lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
-    return f"{sentence}. Of {count(written)} acknowledged writes, {loss}."
+    return f"{sentence}. Of {count(written)} acknowledged writes, {'' if measurement.complete else 'at least '}{loss}."
 
 
 def _link_note(drill: Drill, measurement: Measurement | None) -> Html | None:
-    numbers = measurement.numbers() if measurement else {}
+    numbers = measurement.numbers() if measurement and measurement.measured else {}
     if drill.fault_kind != "link" or not numbers.get("lost_acked_after_fault"):
         return None
     return tag(

@@ -7,7 +7,7 @@ from typing import Any
 
 from ..probe.records import stamp
 from .clients import Client
-from .drill import LIMITS, Drill
+from .drill import LIMITS, LOSS_COUNTS, Drill
 from .formatting import duration
 from .measure import Measurement, ModeResult
 
@@ -26,7 +26,8 @@ NAMES = {
 class Evaluation:
     """A run's verdict.
 
-    ``reasons``: why the run did not pass, most important first. ``measured`` is False without valid probe data.
+    ``reasons``: why the run did not pass, most important first. ``measured`` is False without valid timings.
+    ``exit_code`` is NOT_MEASURED only if the log also proves no forbidden loss and no violation.
     """
 
     verdict: str
@@ -48,14 +49,13 @@ def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
         reasons.append("the runbook was interrupted")
     if measurement is None:
         return Evaluation(drill.run_verdict, False, reasons, FAILED if reasons else PASSED)
+    findings = _losses(drill, measurement) + _violations(drill, measurement)
+    findings += _coordination(drill, measurement.lock_and_counter) + _missed(drill, measurement)
     if not measurement.measured:
-        reasons += [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
-        return Evaluation(_not_passed(drill), False, reasons, NOT_MEASURED)
-    reasons += _missed(drill, measurement) + _coordination(drill, measurement.lock_and_counter)
-    if measurement.zone_loss:
-        reasons += measurement.zone_loss.reasons(
-            sum(result.lost for result in measurement.modes if result.mode == "cp")
-        )
+        problems = [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
+        code = FAILED if findings else NOT_MEASURED
+        return Evaluation(_not_passed(drill), False, reasons + findings + problems, code)
+    reasons += _outages(measurement) + findings
     verdict = _not_passed(drill) if reasons else "passed"
     return Evaluation(verdict, True, reasons, FAILED if reasons else PASSED)
 
@@ -73,6 +73,7 @@ def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluatio
     if measurement is None:
         return record
     record |= measurement.numbers()
+    record["min_loss_window_seconds"] = measurement.min_loss_window_seconds
     record["measurement"] = None
     if measurement.measured and measurement.reference is not None:
         record["measurement"] = {
@@ -131,14 +132,42 @@ def _not_recovered(result: ModeResult) -> str:
     return "the keep-alive client had not recovered when the probe ended"
 
 
+def _outages(measurement: Measurement) -> list[str]:
+    """Failures of availability. They need a valid measurement, because a stalled probe can cause them itself."""
+    reasons = [f"{one.mode.upper()}: {_not_recovered(one)}" for one in measurement.modes if not one.recovered]
+    found, zone = measurement.lock_and_counter, measurement.zone_loss
+    if found and not (found["grants"] and found["increments"]):
+        reasons.append("the lock was never granted, or the counter never incremented")
+    if zone and zone.failed_elsewhere:
+        reasons.append(f"failed requests in the other zones: {zone.failed_elsewhere}")
+    return reasons
+
+
+def _losses(drill: Drill, measurement: Measurement) -> list[str]:
+    """CP loses no write with one zone or node. AP may lose the writes that only that node had."""
+    lost = sum(result.lost for result in measurement.modes if result.mode == "cp")
+    if lost and measurement.zone_loss:
+        return [f"acknowledged CP writes lost with zone {measurement.zone_loss.zone}: {lost}"]
+    if lost and drill.runbook == "restore_node" and not any(drill.targets.get(key) for key in LOSS_COUNTS):
+        return [f"acknowledged CP writes lost while restoring one node: {lost}"]
+    return []
+
+
+def _violations(drill: Drill, measurement: Measurement) -> list[str]:
+    """After a fault, only the read-back can tell a stale read from the read of a lost write."""
+    return [
+        f"{result.mode.upper()}: {result.unexplained_violations} responses violated the consistency guarantee"
+        for result in measurement.modes
+        if result.unexplained_violations and (result.read_back or drill.planned)
+    ]
+
+
 def _missed(drill: Drill, measurement: Measurement) -> list[str]:
+    """The targets that the drill is known to have missed."""
     reasons = []
-    for result in measurement.modes:
-        name = result.mode.upper()
-        if not result.recovered:
-            reasons.append(f"{name}: {_not_recovered(result)}")
-        if result.unexplained_violations:
-            reasons.append(f"{name}: {result.unexplained_violations} responses violated the consistency guarantee")
+    window, rpo = measurement.min_loss_window_seconds, drill.targets["rpo_seconds"]
+    if not measurement.measured and not met(window, rpo):
+        reasons.append(f"RPO of at least {duration(window)} exceeds the target of {duration(rpo)}")
     numbers = measurement.numbers()
     for key, figure in LIMITS.items():
         value, limit = numbers[figure], drill.targets.get(key)
@@ -158,11 +187,9 @@ def _coordination(drill: Drill, found: dict[str, int] | None) -> list[str]:
     if found is None:
         return []
     reasons = []
-    if not (found["grants"] and found["increments"]):
-        reasons.append("the lock was never granted, or the counter never incremented")
     if found["violations"]:
         reasons.append(f"the lock and the counter show {found['violations']} violations that no failover explains")
-    if drill.runbook != "dr_failover" and drill.fault_kind not in ("power", "partition", "link"):
+    if drill.planned:
         if found["granted_twice"]:
             reasons.append(f"the lock had two holders {found['granted_twice']} times in a planned operation")
         if found["increments_lost"]:

@@ -3,7 +3,8 @@
 - *reference time*: the fault; without one, the start of the Switch phase, or else of the run.
 - *RTO*: for a mode, that of the last client to recover. For a drill, that of the worst mode.
 - *refused*: the longest gap between one client's acknowledged writes that contains a failed write.
-- *problem*: anything that makes the measurement unreliable. Such a run gets a timeline but no results.
+- *problem*: anything that makes the measurement unreliable. Such a run gets no timings, but the losses and
+  violations that its log proves still count.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from .clients import Client, Failures, measure_client, refused_seconds
 from .drill import FIGURES, Drill
 from .zone_loss import ZoneLog, ZoneLoss
 
-#: The measurement is invalid if the probe itself stalled or skipped requests beyond these limits.
+#: The timings are invalid if the probe itself stalled or skipped requests beyond these limits.
 MAX_STALL_SEC = 5.0
 MAX_STALLED_SHARE = 0.1
 MAX_UNSENT_SHARE = 0.1
@@ -48,6 +49,7 @@ class ModeResult:
     refused_seconds: float
     violations: int
     unexplained_violations: int
+    read_back: bool = False  # whether the fate of every acknowledged write is known
     clients: list[Client] = field(default_factory=list)
     rpo_seconds: float = 0.0
     loss_window_seconds: float = 0.0
@@ -79,6 +81,7 @@ class Measurement:
     """The results computed from one probe log.
 
     ``began`` is the probe's Unix start time; ``reference`` is the reference time in seconds after that.
+    ``complete``: the log covers the drill and was read back, so any problems concern only the timings.
     """
 
     problems: list[str]
@@ -90,23 +93,31 @@ class Measurement:
     probe: dict[str, Any] = field(default_factory=dict)
     lock_and_counter: dict[str, int] | None = None
     zone_loss: ZoneLoss | None = None
+    complete: bool = False
+    min_loss_window_seconds: float = 0.0  # a lower bound that holds despite any problems
 
     @property
     def measured(self) -> bool:
         return not self.problems and bool(self.modes)
 
     def numbers(self) -> dict[str, float | int | None]:
-        """The headline results, None if not measured. Times are the worst mode's; losses cover all modes."""
+        """The headline results, None if unknown. Times are the worst mode's; losses cover all modes.
+
+        Unless the log is ``complete``, the counts of lost writes are lower bounds.
+        """
+        losses = {
+            "lost_acked_total": sum(f.lost for f in self.modes),
+            "lost_acked_writes": sum(f.lost_before for f in self.modes),
+            "lost_acked_after_fault": sum(f.lost_after for f in self.modes),
+        }
         if not self.measured:
-            return dict.fromkeys(FIGURES)
+            return dict.fromkeys(FIGURES) | (losses if self.complete or any(losses.values()) else {})
         span_ends = [at for mode in self.modes for at in mode.loss_span or ()]
         return {
             "rto_seconds": max(f.rto_seconds for f in self.modes),
             "rpo_seconds": max(f.rpo_seconds for f in self.modes),
             "loss_window_seconds": loss_window(span_ends, self.reference or 0.0),
-            "lost_acked_total": sum(f.lost for f in self.modes),
-            "lost_acked_writes": sum(f.lost_before for f in self.modes),
-            "lost_acked_after_fault": sum(f.lost_after for f in self.modes),
+            **losses,
             "refused_seconds": max(f.refused_seconds for f in self.modes),
         }
 
@@ -147,7 +158,7 @@ def _measure(report: Report, failures: dict[str, Failures], zone: ZoneLog, drill
     inside = 0 <= reference <= result["seconds"]
     mono = report.began + reference
     modes = [
-        _mode_result(mode, stats, report, failures, mono if inside and result["verified"] else None, zone.pinned)
+        _mode_result(mode, stats, report, failures, mono, inside and result["verified"], zone.pinned)
         for mode, stats in sorted(result["modes"].items(), reverse=True)  # CP first
     ]
     problems = _problems(result, report)
@@ -155,10 +166,25 @@ def _measure(report: Report, failures: dict[str, Failures], zone: ZoneLog, drill
         problems.append(f"the {kind} is outside the probe's run ({result['start']} to {result['end']})")
     else:
         problems += _coverage(report, drill, mono, wall, kind) + zone.problems(report, mono)
-    seconds, probe, coordination = result["seconds"], result["probe"], result["lock_and_counter"]
     return Measurement(
-        problems, modes, wall, seconds, reference if inside else None, kind, probe, coordination, zone.result(mono)
+        problems=problems + _timing_problems(result, report),
+        modes=modes,
+        began=wall,
+        length=result["seconds"],
+        reference=reference if inside else None,
+        reference_kind=kind,
+        probe=result["probe"],
+        lock_and_counter=result["lock_and_counter"],
+        zone_loss=zone.result(mono),
+        complete=not problems,
+        min_loss_window_seconds=_min_loss_window(report, result["probe"]["longest_stall_seconds"]),
     )
+
+
+def _min_loss_window(report: Report, stall_sec: float) -> float:
+    """Seconds from the oldest to the newest lost write, less a stall that may have delayed logging the newest."""
+    lost = [at for log in report.acks.writers.values() for at in log.ack_times(LOST)]
+    return round(max(0.0, max(lost) - min(lost) - stall_sec), 3) if lost else 0.0
 
 
 def _reference_time(drill: Drill) -> tuple[float, str]:
@@ -171,8 +197,8 @@ def _reference_time(drill: Drill) -> tuple[float, str]:
 
 
 def _problems(result: dict[str, Any], report: Report) -> list[str]:
-    """Reasons why the whole log is unreliable."""
-    problems, probe = [], result["probe"]
+    """Reasons why the log is incomplete."""
+    problems = []
     if not result["modes"]:
         problems.append("the probe had no target")
     if report.ended is None:
@@ -190,7 +216,15 @@ def _problems(result: dict[str, Any], report: Report) -> list[str]:
         write = stats["operations"].get("write")
         if write is None or not write["offered"]:
             problems.append(f"{mode.upper()}: nothing was written")
-        elif write["unsent"] > MAX_UNSENT_SHARE * (write["offered"] + write["unsent"]):
+    return problems
+
+
+def _timing_problems(result: dict[str, Any], report: Report) -> list[str]:
+    """Reasons why the log's times are unreliable."""
+    problems, probe = [], result["probe"]
+    for mode, stats in result["modes"].items():
+        write = stats["operations"].get("write")
+        if write and write["unsent"] > MAX_UNSENT_SHARE * (write["offered"] + write["unsent"]):
             problems.append(f"{mode.upper()}: the probe skipped {write['unsent']} scheduled writes")
     if report.clock_stepped > MAX_CLOCK_STEP_SEC:
         problems.append(
@@ -223,12 +257,13 @@ def _mode_result(
     stats: dict[str, Any],
     report: Report,
     failures: dict[str, Failures],
-    reference: float | None,
+    reference: float,
+    timed: bool,
     pinned: list[str],
 ) -> ModeResult:
     """Compute one mode's results.
 
-    ``reference`` is the reference time on the probe's monotonic clock. If it is None, RTO and RPO are not computed.
+    ``reference`` is the reference time on the probe's monotonic clock. RTO and RPO are computed only if ``timed``.
     """
     logs = {w: log for w, log in report.acks.writers.items() if log.mode == mode}
     served = [writer for writer in logs if writer not in pinned]
@@ -247,23 +282,22 @@ def _mode_result(
         "refused_seconds": max((refused_seconds(logs[w], failures[w], report) for w in served), default=0.0),
         "violations": stats["violations"],
         "unexplained_violations": max(0, unexplained),
+        "read_back": stats["recovery"].get("complete", False) and not stats["recovery"]["unrecorded"],
     }
-    if reference is None:
-        return ModeResult(**fields)
     lost = sorted(at for log in logs.values() for at in log.ack_times(LOST))
     before = bisect_right(lost, reference)
     seconds: dict[int, int] = {}
     for at in (at for log in logs.values() for at in log.lost_times()):
         second = int(at - report.began)
         seconds[second] = seconds.get(second, 0) + 1
+    fields |= {"lost": sum(seconds.values()), "lost_before": before, "lost_after": len(lost) - before}
+    if not timed:
+        return ModeResult(**fields)
     return ModeResult(
         **fields,
         clients=[measure_client(writer, failures[writer], report, reference) for writer in served],
         rpo_seconds=round(reference - lost[0], 3) if before else 0.0,
         loss_window_seconds=loss_window(lost, reference),
-        lost=sum(seconds.values()),
-        lost_before=before,
-        lost_after=len(lost) - before,
         lost_at=seconds,
         loss_span=(lost[0] - report.began, max(reference, lost[-1]) - report.began) if lost else None,
     )

@@ -24,14 +24,6 @@ class ZoneLoss:
     zone: str
     failed_elsewhere: int
 
-    def reasons(self, lost_cp_writes: int) -> list[str]:
-        """Why the drill fails. AP may lose the writes that only the lost zone had."""
-        counts = {
-            f"acknowledged CP writes lost with zone {self.zone}": lost_cp_writes,
-            "failed requests in the other zones": self.failed_elsewhere,
-        }
-        return [f"{what}: {count}" for what, count in counts.items() if count]
-
     def note(self, lost: Mapping[str, int]) -> str:
         """Describe the zone's outage for the report. ``lost`` maps each mode to its number of lost writes."""
         losses = ", ".join(f"{mode.upper()} {count}" for mode, count in lost.items())

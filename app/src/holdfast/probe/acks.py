@@ -96,7 +96,9 @@ class Acks:
         elif kind == "final" and record["writer"] in self.writers:
             log = self.writers[record["writer"]]
             log.grow(record["seq"])
-            log.state[record["seq"]] = 1 + STATES.index(record["state"])
+            # A repeated read-back that gets no response does not disprove a loss.
+            if (state_name(log.state[record["seq"]]), record["state"]) != (LOST, NEVER_READ):
+                log.state[record["seq"]] = 1 + STATES.index(record["state"])
 
     def _write(self, record: dict[str, Any]) -> None:
         log = self.writers.get(record["writer"])
