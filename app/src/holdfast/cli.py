@@ -262,7 +262,7 @@ def _hash_token(_arguments: argparse.Namespace) -> int:
 
 
 def _probe(arguments: argparse.Namespace) -> int:
-    """Exit code 3: `verify` could not read some writes back."""
+    """Exit code 3: `verify` could not read some writes back, or `remove-keys` left some keys."""
     from .probe.command import execute
 
     return execute(arguments)

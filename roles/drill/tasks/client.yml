@@ -1,14 +1,19 @@
-# Two seconds of reads and writes through DNS, retried until every write succeeds.
+# Two seconds of reads and writes through DNS, retried until every write succeeds. Each attempt removes its keys.
+#
+# drill_defer_key_removal leaves that to remove_keys.yml. A failover needs it: once the new region has collected a tombstone, the comparison reports each
+# unreplicated new key as a conflict, and replay=safe skips it.
 - name: Test reads and writes through DNS
   ansible.builtin.shell:
     cmd: |
       set -euo pipefail
       rm -f {{ __drill_out | quote }}
-      {{ (__drill_run + ['--rate=10', '--read-rate=10', '--duration=2', '--out=' ~ __drill_out]) | map('quote') | join(' ') }} > /dev/null
+      {{ (__drill_run + __drill_client_options + __drill_deferral) | map('quote') | join(' ') }} > /dev/null
       {{ (__drill_python + ['probe', 'report', __drill_out, '--json']) | map('quote') | join(' ') }} | {{ __drill_all_accepted | map('quote') | join(' ') }}
     executable: /bin/bash
   vars:
     __drill_out: "{{ drill_directory }}/verify.jsonl"
+    __drill_client_options: [--rate=10, --read-rate=10, --duration=2, --remove-keys, "--out={{ __drill_out }}"]
+    __drill_deferral: "{{ ['--defer-removal'] if drill_defer_key_removal | default(false) | bool else [] }}"
   register: __drill_seen
   delegate_to: localhost
   become: false

@@ -4,12 +4,12 @@
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_judged_file | quote }}
-      {{ (__drill_python + ['probe', 'run'] + __drill_targets + __drill_client_arguments + __drill_judged_rates) | map('quote') | join(' ') }} >&2 || exit 2
+      {{ (__drill_python + ['probe', 'run'] + __drill_targets + __drill_client_arguments + __drill_judged_options) | map('quote') | join(' ') }} >&2 || exit 2
       {{ (__drill_python + ['probe', 'judge', __drill_judged_file, '--json'] + __drill_judged_against) | map('quote') | join(' ') }}
     executable: /bin/bash
   vars:
     __drill_judged_file: "{{ drill_directory }}/{{ 'judged' if drill_changed else 'before' }}.jsonl"
-    __drill_judged_rates: [--rate=5, --read-rate=10, "--duration={{ drill_judge_seconds | int }}", "--out={{ __drill_judged_file }}"]
+    __drill_judged_options: [--rate=5, --read-rate=10, --remove-keys, "--duration={{ drill_judge_seconds | int }}", "--out={{ __drill_judged_file }}"]
     __drill_judged_against: >-
       {{ (drill_changed or drill_zones | map(attribute='zone')) | map('regex_replace', '^', '--changed=') | list
          + ['--before=' ~ drill_directory ~ '/before.jsonl'] }}

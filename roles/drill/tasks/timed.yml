@@ -7,6 +7,7 @@
       running() { kill -0 "$pid" 2>/dev/null; }
       # 300 records are five seconds of requests.
       for _ in $(seq 200); do running && [ -z "$(sed -n 300p "$log" 2>/dev/null)" ] || break; sleep 0.1; done
+      # The probe removes its keys before it exits.
       kill "$pid" 2>/dev/null
       for _ in $(seq 200); do running || break; sleep 0.1; done
       {{ (__drill_python + ['probe', 'report', __drill_times_file, '--json']) | map('quote') | join(' ') }} || {

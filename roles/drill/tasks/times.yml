@@ -4,10 +4,12 @@
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_times_file | quote }}
-      nohup setsid {{ (__drill_run + ['--rate=10', '--read-rate=20', '--duration=60', '--out=' ~ __drill_times_file]) | map('quote') | join(' ') }} \
+      nohup setsid {{ (__drill_run + __drill_times_options) | map('quote') | join(' ') }} \
         > {{ (drill_directory ~ '/times.log') | quote }} 2>&1 < /dev/null &
       echo $! > {{ __drill_times_file | quote }}.pid
     executable: /bin/bash
+  vars:
+    __drill_times_options: [--rate=10, --read-rate=20, --duration=60, --remove-keys, "--out={{ __drill_times_file }}"]
   delegate_to: localhost
   become: false
   run_once: true

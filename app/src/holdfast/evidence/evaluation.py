@@ -74,6 +74,8 @@ def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluatio
         return record
     record |= measurement.numbers()
     record["min_loss_window_seconds"] = measurement.min_loss_window_seconds
+    if measurement.keys:
+        record["probe_keys"] = measurement.keys
     record["measurement"] = None
     if measurement.measured and measurement.reference is not None:
         record["measurement"] = {

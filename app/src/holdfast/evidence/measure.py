@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +19,7 @@ from ..probe.keep_alive import RESPONSE_TIMEOUTS
 from ..probe.records import LOST, NEVER_READ, decode, parse_time
 from ..probe.report import NoRun, Report
 from ..probe.series import Gap, loss_window
+from ..probe.written_keys import KeyLog, Manifest
 from .clients import Client, Failures, measure_client, refused_seconds
 from .drill import FIGURES, Drill
 from .zone_loss import ZoneLog, ZoneLoss
@@ -95,6 +96,7 @@ class Measurement:
     zone_loss: ZoneLoss | None = None
     complete: bool = False
     min_loss_window_seconds: float = 0.0  # a lower bound that holds despite any problems
+    keys: Manifest | None = None
 
     @property
     def measured(self) -> bool:
@@ -129,17 +131,19 @@ def measure(path: Path, drill: Drill) -> Measurement:
     """
     failures: dict[str, Failures] = defaultdict(Failures)
     report, zone, number = Report(), ZoneLog(), 0
+    keys = KeyLog(report.acks)
     try:
         with path.open(encoding="utf-8", errors="replace") as lines:
             for number, record in enumerate(decode(lines), start=1):  # noqa: B007
                 report.add(record)
                 if record is not None:
                     zone.add(record)
+                    keys.add(record)
                 if record is not None and record["type"] == "request" and record["op"] == "write":
                     failures[record["writer"]].add(record)
         if number == 0:
             return Measurement(["probe.jsonl is empty"], [])
-        return _measure(report, failures, zone, drill)
+        return replace(_measure(report, failures, zone, drill), keys=keys.manifest())
     except FileNotFoundError:
         return Measurement(["probe.jsonl is missing: no probe measured this run"], [])
     except OSError as error:

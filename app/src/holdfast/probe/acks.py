@@ -35,6 +35,9 @@ class WriterLog:
         """Whether the write's outcome is unknown. Also true if the probe was killed before logging it."""
         return seq >= len(self.outcome) or self.outcome[seq] in (_INDEFINITE, _NONE)
 
+    def may_be_applied(self, seq: int) -> bool:
+        return self.is_indefinite(seq) or self.outcome[seq] == _ACKED
+
     def acked(self) -> Iterator[int]:
         return (s for s in range(1, len(self.outcome)) if self.outcome[s] == _ACKED)
 

@@ -14,8 +14,10 @@ examples:
   holdfast probe verify probe.jsonl --ca-file ca.crt --token-file token
   holdfast probe report probe.jsonl --fault-at 2026-03-01T10:00:00Z --json
   holdfast probe canary probe.jsonl --changed a --before earlier.jsonl
+  holdfast probe remove-keys probe.jsonl --target a=https://kv.example:5001 --ca-file ca.crt --token-file token
 exit codes: 0 finished (regardless of results), 2 usage or settings error; verify: 3 some writes could not be read back;
-canary: 3 the updated zones are worse, 4 they are slower or staler, which may be transient: measure again
+canary: 3 the updated zones are worse, 4 they are slower or staler, which may be transient: measure again;
+remove-keys: 3 some keys may be left
 """
 
 
@@ -40,6 +42,14 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
         metavar="MODE=URL",
         help="where the lost zone's keep-alive client reconnects (default: another zone's target)",
     )
+    run.add_argument(
+        "--remove-keys",
+        action="store_true",
+        help="delete the run's keys when it ends, which rules out `verify`",
+    )
+    run.add_argument(
+        "--defer-removal", action="store_true", help="with --remove-keys: only list them for `remove-keys`"
+    )
     run.add_argument("--out", type=Path, required=True, metavar="FILE", help="log file; must not exist")
     verify = commands.add_parser("verify", help="read back every acknowledged write and log the results")
     verify.add_argument("file", type=Path, help="log file from `run`")
@@ -48,6 +58,10 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     verify.add_argument("--rounds", type=int, default=3, help="attempts to find a missing write (default: 3)")
     verify.add_argument("--pause", type=float, default=2.0, metavar="SEC", help="pause between rounds (default: 2)")
     verify.add_argument("--wait", type=float, default=0.0, metavar="SEC", help="wait for down or stale zones")
+    remove = commands.add_parser("remove-keys", help="delete the keys of finished runs, which rules out `verify`")
+    remove.add_argument("paths", type=Path, nargs="+", metavar="PATH", help="log file, or a run's evidence directory")
+    _add_connection_arguments(remove)
+    remove.add_argument("--duration", type=float, default=120.0, metavar="SEC", help="time limit (default: 120)")
     report = commands.add_parser("report", help="compute availability, RTO, RPO, violations and latency")
     report.add_argument("file", type=Path, help="log file from `run` and `verify`")
     report.add_argument("--fault-at", metavar="TIME", help="time of the fault: ISO 8601 with time zone, or Unix time")

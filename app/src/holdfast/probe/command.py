@@ -9,9 +9,11 @@ import json
 import os
 import sys
 from collections.abc import Collection
+from dataclasses import asdict
 from pathlib import Path
 
 from ..errors import SettingsError
+from . import removal_files
 from .acks import Acks
 from .canary import ModeStats, evaluate, stats_by_mode, summary_line
 from .options import (
@@ -27,6 +29,7 @@ from .options import (
     read_targets,
 )
 from .records import decode, parse_time
+from .removal import Removal, Remover
 from .rendering import render
 from .report import NoRun, Report
 from .run import Probe
@@ -35,11 +38,13 @@ from .verify import Verifier
 
 def execute(arguments: argparse.Namespace) -> int:
     """Run the subcommand and return its exit code. Raises SettingsError."""
-    commands = {"run": _run, "verify": _verify, "report": _report, "canary": _canary}
+    commands = {"run": _run, "verify": _verify, "report": _report, "canary": _canary, "remove-keys": _remove_keys}
     return commands[arguments.probe_command](arguments)
 
 
 def _run(arguments: argparse.Namespace) -> int:
+    if arguments.defer_removal and not arguments.remove_keys:
+        raise SettingsError("--defer-removal needs --remove-keys")
     targets = check_targets(_targets(arguments))
     options = check_run(
         RunOptions(
@@ -61,12 +66,52 @@ def _run(arguments: argparse.Namespace) -> int:
     try:
         # Line buffering flushes each record as its request ends. Mode "x" never overwrites evidence.
         with options.out.open("x", buffering=1, encoding="utf-8") as out:
+            removal_files.mark_in_use(out)
             gc.freeze()  # exclude startup objects from GC, to keep its pauses short
             end = asyncio.run(Probe(options, out).run())
     except OSError as error:
         raise SettingsError(f"--out {options.out}: cannot be written ({error.strerror})") from None
+    if arguments.remove_keys:
+        _warn(_defer_removal(options.out) if arguments.defer_removal else _remove_own_keys(options))
     sys.stdout.write(json.dumps(end) + "\n")
     return 0
+
+
+def _remove_own_keys(options: RunOptions) -> Removal:
+    """Also finishes the removals that earlier attempts left pending in the same directory."""
+    seconds = 2 * options.access.timeout_sec + options.duration_sec / 10  # outlasts one silent target
+    files = [options.out, *removal_files.pending(options.out.parent)]
+    return asyncio.run(Remover(options.targets, options.access, seconds).run(files))
+
+
+def _defer_removal(log: Path) -> Removal:
+    try:
+        if keys := removal_files.load(log):
+            removal_files.save(log.parent, keys)
+    except removal_files.Unusable as problem:
+        return Removal(problems=[str(problem)])
+    return Removal()
+
+
+def _remove_keys(arguments: argparse.Namespace) -> int:
+    if not 0 < arguments.duration <= 86400:
+        raise SettingsError(f"--duration is {arguments.duration:g}: it must be above 0 and at most 86400 seconds")
+    files = []
+    for path in dict.fromkeys(arguments.paths):
+        if not os.access(path, os.F_OK):
+            raise SettingsError(f"{path}: not found; give a probe's log or a run's evidence directory")
+        files += removal_files.sources(path)
+    targets = check_targets(_targets(arguments))
+    removal = asyncio.run(Remover(targets, _access(arguments, targets), arguments.duration).run(files))
+    _warn(removal)
+    sys.stdout.write(json.dumps(asdict(removal)) + "\n")
+    return 3 if removal.problems else 0
+
+
+def _warn(removal: Removal) -> None:
+    if removal.problems:
+        reasons = "; ".join(removal.problems)
+        sys.stderr.write(f"not all keys were removed: {reasons}. Continue with `holdfast probe remove-keys`\n")
 
 
 def _verify(arguments: argparse.Namespace) -> int:
@@ -78,6 +123,11 @@ def _verify(arguments: argparse.Namespace) -> int:
     targets = check_targets(_targets(arguments) or run_targets)
     if acks.layout is None:  # for the type checker: _load has already rejected a file without a run
         raise SettingsError(f"{arguments.file} contains no probe run")
+    if removal_files.removal_started(arguments.file.parent, acks.layout.run):
+        raise SettingsError(
+            f"{arguments.file}: the run's keys were removed, so its writes would all seem lost; "
+            "`holdfast probe report` shows any earlier read-back"
+        )
     missing = {log.mode for log in acks.writers.values()} - {t.mode for t in targets}
     if missing:
         raise SettingsError(f"--target: the run wrote in {min(missing)} mode, so a target for it is required")
@@ -85,6 +135,7 @@ def _verify(arguments: argparse.Namespace) -> int:
     verifier = Verifier(acks, acks.layout, targets, access, *how)
     _end_last_line(arguments.file)
     with arguments.file.open("a", buffering=1, encoding="utf-8") as out:
+        removal_files.mark_in_use(out)
         end = asyncio.run(verifier.run(out))
     sys.stdout.write(json.dumps(end) + "\n")
     return 3 if end["never_read"] else 0

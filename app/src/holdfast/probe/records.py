@@ -68,8 +68,11 @@ class Layout:
         return (seq // REGISTER_EVERY) % self.registers
 
     def key(self, writer: str, seq: int) -> str:
-        name = f"r{self.slot(seq)}" if self.is_register(seq) else f"w{seq}"
-        return f"{self.prefix}{self.run}:{writer}:{name}"
+        return f"{self.prefix}{self.run}:{self.name(writer, seq)}"
+
+    def name(self, writer: str, seq: int) -> str:
+        """The part of a key after the prefix and the run."""
+        return f"{writer}:r{self.slot(seq)}" if self.is_register(seq) else f"{writer}:w{seq}"
 
     def value(self, writer: str, seq: int, size: int = 0) -> str:
         """A value that is unique across runs, padded to ``size`` bytes."""
