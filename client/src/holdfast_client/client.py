@@ -2,7 +2,9 @@
 
 import time
 from collections.abc import Callable
+from datetime import timedelta
 
+from . import parameters
 from .errors import ConditionFailed
 from .keyspace import Entry as Entry  # pickles of earlier releases name this module
 from .keyspace import Keyspace
@@ -16,12 +18,17 @@ class Client(Keyspace):
     `edges` may include the standby region's edges. `timeout` is how many seconds a request is retried for.
     """
 
-    def update(self, key: str, change: Callable[[bytes | None], bytes | str | None], *, ttl: float | None = None) -> bytes | None:
+    def update(
+        self, key: str, change: Callable[[bytes | None], bytes | str | None], *, ttl: float | timedelta | None = None
+    ) -> bytes | None:
         """Atomically replace the value with `change(value)`, and return that. None stands for an absent key. Needs CP.
 
         `change` runs again after each conflict, and at most one of its results is stored. Raises ConditionFailed if the conflicts outlast
         the timeout.
         """
+        if not callable(change):
+            raise parameters.WrongType.of("change", "a function", change)
+        ttl = None if ttl is None else parameters.seconds("ttl", ttl)
         deadline, conflicts = time.monotonic() + self._options.timeout, 0
         while True:
             old = self.get(key)
@@ -38,7 +45,9 @@ class Client(Keyspace):
             conflicts += 1
             time.sleep(backoff(min(conflicts, 5)))
 
-    def lock(self, key: str, ttl: float, wait: float | None = None, *, poll: float | None = None) -> Lock:
+    def lock(
+        self, key: str, ttl: float | timedelta, wait: float | timedelta | None = None, *, poll: float | timedelta | None = None
+    ) -> Lock:
         """Return a lock with a lease of `ttl` seconds, for use in a `with` statement. Needs CP.
 
         `wait` limits the seconds spent acquiring it, and `poll` limits the seconds between attempts.

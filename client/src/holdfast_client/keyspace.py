@@ -5,11 +5,13 @@ import contextlib
 import copy
 import os
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Any, Self
 from urllib.parse import quote, urlencode
 
+from . import parameters
 from .endpoint import Response
 from .errors import OutcomeUnknown, Refused
 from .transport import DEFAULT_TIMEOUT_SECONDS, Options, Transport
@@ -39,10 +41,16 @@ class Keyspace:
         edges: str | Sequence[str],
         token: str,
         ca_file: str | os.PathLike[str] | None = None,
-        timeout: float = DEFAULT_TIMEOUT_SECONDS,
+        timeout: float | timedelta = DEFAULT_TIMEOUT_SECONDS,
     ) -> None:
-        urls = edges.replace(",", " ").split() if isinstance(edges, str) else edges
-        self._transport, self._options = Transport(list(dict.fromkeys(urls)), token, ca_file), Options(timeout)
+        given = edges.replace(",", " ").split() if isinstance(edges, str) else edges
+        urls = list(given) if isinstance(given, Iterable) else [given]
+        if not all(isinstance(url, str) for url in urls):
+            raise TypeError("edges must be a str or a sequence of str")
+        if not isinstance(token, str):
+            raise parameters.WrongType.of("token", "a str", token)
+        self._transport = Transport(list(dict.fromkeys(urls)), token, ca_file)
+        self._options = Options(parameters.seconds("timeout", timeout))
         #: Sent with each request for a key. Outside a session it is empty, which tells the service not to create a cookie session.
         self.session_token = ""
         self._session_lock: threading.Lock | None = None
@@ -57,13 +65,13 @@ class Keyspace:
         """Close the idle connections."""
         self._transport.close()
 
-    def session(self, token: str = "") -> Self:
+    def session(self, token: str | None = "") -> Self:
         """Return a client that reads its own AP writes, and shares this client's connections.
 
         To continue another session, pass its `session_token` as `token`.
         """
         session = copy.copy(self)
-        session.session_token, session._session_lock = token, threading.Lock()
+        session.session_token, session._session_lock = token or "", threading.Lock()
         return session
 
     def get(self, key: str) -> Entry | None:
@@ -87,7 +95,7 @@ class Keyspace:
         key: str,
         value: bytes | str,
         *,
-        ttl: float | None = None,
+        ttl: float | timedelta | None = None,
         if_version: str | None = None,
         if_absent: bool = False,
         idempotent: bool = False,
@@ -98,19 +106,20 @@ class Keyspace:
         """
         if not isinstance(value, bytes | str):
             raise TypeError(f"a value is bytes or str, not {type(value).__name__}")
-        query = "" if ttl is None else f"?ttl={ttl:.3f}"
+        query = "" if ttl is None else f"?ttl={parameters.seconds('ttl', ttl):.3f}"
         return self._write("PUT", key, query, value.encode() if isinstance(value, str) else value, if_version, if_absent, idempotent)
 
     def delete(self, key: str, *, if_version: str | None = None, idempotent: bool = False) -> None:
         """Delete a key. Without `if_version`, this succeeds even if the key is absent."""
         self._write("DELETE", key, "", None, if_version, False, idempotent)
 
-    def page(self, prefix: str = "", after: str = "", *, values: bool = False) -> tuple[list[Entry], str | None]:
+    def page(self, prefix: str = "", after: str | None = "", *, values: bool = False) -> tuple[list[Entry], str | None]:
         """Return one page of entries, which may be empty, and a cursor to pass as `after` for the next page.
 
         The cursor is None on the last page. Each entry's value is empty unless `values` is true.
         """
-        query = urlencode({"prefix": prefix, "after": after, "values": str(values).lower()})
+        cursor = b"" if after is None else parameters.key_part("after", after)
+        query = urlencode({"prefix": parameters.key_part("prefix", prefix), "after": cursor, "values": str(values).lower()})
         found = self._transport.request("GET", f"/v1/kv?{query}", None, {}, self._options, repeatable=True).json()
         if "items" not in found:
             raise Refused("the response is not a listing: the address is not Holdfast's")
@@ -136,6 +145,8 @@ class Keyspace:
     def _write(
         self, method: str, key: str, query: str, body: bytes | None, if_version: str | None, if_absent: bool, idempotent: bool
     ) -> str:
+        if isinstance(if_version, bytes):
+            if_version = if_version.decode("latin-1")
         headers = ({} if if_version is None else {"If-Match": f'"{if_version}"'}) | ({"If-None-Match": "*"} if if_absent else {})
         # if_version makes a retry safe, because a version matches at most once. if_absent does not: the key can become absent again.
         repeatable = idempotent or if_version is not None
@@ -146,11 +157,11 @@ class Keyspace:
         fields = response.json()
         if not fields.get("version"):
             raise OutcomeUnknown("the response has no version: the address is not Holdfast's")
-        if fields.get("key", key) != key:  # older releases ignore KEY_HEADER
+        if "key" in fields and fields["key"] != parameters.key(key).decode(errors="replace"):  # older releases ignore KEY_HEADER
             raise OutcomeUnknown(f"a proxy changed the key {key!r} to {fields['key']!r}. Make it pass the path unchanged", "bad_key")
         return str(fields["version"])
 
     def _request(self, method: str, key: str, query: str, body: bytes | None, headers: dict[str, str], repeatable: bool) -> Response:
-        encoded = quote(key, safe="")
+        encoded = quote(parameters.key(key), safe="")
         headers = headers | {KEY_HEADER: encoded, SESSION_HEADER: self.session_token}
         return self._transport.request(method, f"/v1/kv/{encoded}{query}", body, headers, self._options, repeatable)
