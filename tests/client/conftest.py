@@ -31,7 +31,7 @@ class Service(Cluster):
         team = {"name": "team", "role": "write", "sha256": hashlib.sha256(b"team").hexdigest(), "prefixes": ["a/", "c/"]}
         limited = [
             {"name": name, "role": "write", "sha256": hashlib.sha256(name.encode()).hexdigest(), "rate_limit": "20 per day"}
-            for name in ("locker", "importer")
+            for name in ("locker", "importer", "waiter")
         ]
         tokens.write_text(json.dumps([*json.loads(tokens.read_text()), team, *limited]))
         self.start()

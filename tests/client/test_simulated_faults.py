@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 from greenlet import getcurrent
-from holdfast_client import HoldfastError, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
+from holdfast_client import HoldfastError, LockBusy, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
 from virtual_network import World
 
 SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(3_000, marks=pytest.mark.long)])
@@ -70,7 +70,7 @@ def simulate(workload, seeds):
 
 @SEEDS
 def test_a_lock_keeps_its_contract(seeds):
-    assert simulate(contend_for_a_lock, seeds) >= {str, type(None), LockLost, LockTimeout, OutcomeUnknown, RateLimited}
+    assert simulate(contend_for_a_lock, seeds) >= {str, type(None), LockLost, LockBusy, OutcomeUnknown, RateLimited}
 
 
 @SEEDS

@@ -38,7 +38,11 @@ class OutcomeUnknown(HoldfastError):
 
 
 class LockTimeout(HoldfastError):
-    """The lock was not acquired within the wait, and nothing was written."""
+    """The lock was not acquired within the wait, and nothing was written. The cause may be an outage: see LockBusy."""
+
+
+class LockBusy(LockTimeout):
+    """The last attempt to acquire the lock reached the service, and found another holder."""
 
 
 class LockLost(HoldfastError):
