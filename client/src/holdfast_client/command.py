@@ -90,8 +90,10 @@ def _get(client: Client, given: argparse.Namespace) -> int:
 
 def _put(client: Client, given: argparse.Namespace) -> int:
     value = _stdin().read() if given.value is None else os.fsencode(given.value)
-    if given.value is None and not value and re.search("=[^=]", given.key):
-        raise ValueError("no value. Give KEY VALUE, not KEY=VALUE, or '' to store an empty value")
+    if given.value is None and not value:
+        if re.search("=[^=]", given.key):
+            raise ValueError("no value. Give KEY VALUE, not KEY=VALUE, or '' to store an empty value")
+        say(f"Warning: no value was given for {given.key!r} and standard input is empty. If you mean an empty value, give '' as the value.")
     print(client.put(given.key, value, ttl=given.ttl, if_version=given.if_version, if_absent=given.if_absent))
     return 0
 

@@ -19,15 +19,19 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .addresses import Address, Addresses
-from .errors import OutcomeUnknown, Unavailable
+from .errors import OutcomeUnknown, Refused, Unavailable
 
 CP_PORT = 5001
 #: The connect timeout. It is short, so that an unresponsive edge leaves time to try the others.
 CONNECT_SECONDS = 2.0
+#: How long the check for a wrong scheme waits. A server without TLS may never answer a handshake.
+PROBE_SECONDS = 0.5
 #: How long an idle connection may be reused. This is well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the
 #: edge closes the connection.
 IDLE_SECONDS = 20.0
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
+#: OpenSSL's reasons, depending on its version, for a handshake that was answered in plain text.
+NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
 
 @dataclass(frozen=True)
@@ -76,6 +80,8 @@ class Endpoint:
         default_port = {"http": 80, "https": 443}[parts.scheme] if "://" in url else CP_PORT
         self.url, self._host, self._port = url, parts.hostname, parts.port or default_port
         self._tls = tls if parts.scheme == "https" else None
+        #: Once the URL has answered, its scheme is right, and a later failure is an outage.
+        self._answered = False
         self._addresses = Addresses(self._host, self._port)
         self._idle: deque[_Connection] = deque()
         #: Identifies the current generation of connections. Each failure starts a new one, and older connections are not reused.
@@ -85,7 +91,8 @@ class Endpoint:
     def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float, silence: float) -> Response:
         """Send one request. Raises Unavailable if it was not sent, and OutcomeUnknown if it got no complete response.
 
-        `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected.
+        `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected. If the URL has the
+        wrong scheme, the error's code is "scheme", and a proxy's refusal raises Refused.
         """
         connection = self._reuse() or self._connect(seconds)
         try:
@@ -97,9 +104,15 @@ class Endpoint:
         except (OSError, http.client.HTTPException) as error:
             connection.http.close()
             self._abandon(connection.address)
+            if not isinstance(error, TimeoutError) and self._needs_tls(connection.address, seconds):
+                raise OutcomeUnknown(self._wrong_scheme(), "scheme") from error
             raise OutcomeUnknown(f"{self.url} did not answer at {connection.address.sockaddr[0]}: {error!r}") from error
         if response.edge_failed:
             self._abandon(connection.address)
+            if response.status == 400 and self._needs_tls(connection.address, seconds):  # nginx refuses in plain text
+                connection.http.close()
+                raise Refused(self._wrong_scheme(), "scheme")
+        self._answered = True
         if received.will_close or connection.generation is not self._generation:
             connection.http.close()
         else:
@@ -151,8 +164,31 @@ class Endpoint:
             raise Unavailable(f"cannot resolve {self.url}: {error}") from None
         # Ignore unroutable addresses, such as IPv6 on an IPv4 network, so that a wrong CA is still reported as a certificate error.
         routable = [error for error in errors.values() if error.errno not in NO_ROUTE]
+        # A name such as localhost may also have an address at which nothing listens.
+        listening = [error for error in routable if not isinstance(error, ConnectionRefusedError)]
+        if listening and not self._answered and all(getattr(error, "reason", "") in NOT_TLS for error in listening):
+            raise Unavailable(self._wrong_scheme(), "scheme")
         code = "certificate" if routable and all(isinstance(error, ssl.SSLCertVerificationError) for error in routable) else ""
         raise Unavailable(f"cannot connect to {self.url}: " + ", ".join(f"{error} at {ip}" for ip, error in errors.items()), code)
+
+    def _needs_tls(self, address: Address, seconds: float) -> bool:
+        """Whether this http:// URL leads to a TLS server. An edge just closes a plain connection, so only a handshake can tell."""
+        if self._tls or self._answered:
+            return False
+        try:
+            with socket.socket(address.family) as plain:
+                plain.settimeout(min(seconds, PROBE_SECONDS))
+                plain.connect(address.sockaddr)
+                ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(plain, server_hostname=self._host).close()
+        except OSError as error:
+            return isinstance(error, ssl.SSLCertVerificationError)  # the context trusts no CA, so any certificate raises this
+        return True
+
+    def _wrong_scheme(self) -> str:
+        address = f"[{self._host}]:{self._port}" if ":" in self._host else f"{self._host}:{self._port}"
+        if self._tls:
+            return f"{self.url} does not use TLS. Check the port or, if the service runs without TLS, use http://{address}"
+        return f"{self.url} requires TLS. Use https://{address}"
 
     def _open(self, address: Address, seconds: float) -> http.client.HTTPConnection:
         """Connect to `address`. The certificate is verified against the URL's host name, not against this address."""

@@ -86,7 +86,8 @@ class Transport:
             last = failures[endpoint.url]
             if len(failures) == count and all(each.code == "certificate" for each in failures.values()):
                 raise unknown or Refused(f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code)
-            if time.monotonic() + pause >= deadline or (options.stop and options.stop.wait(pause)):
+            misconfigured = len(failures) == count and all(each.code in ("certificate", "scheme") for each in failures.values())
+            if misconfigured or time.monotonic() + pause >= deadline or (options.stop and options.stop.wait(pause)):
                 summary = Unavailable("; ".join(map(str, failures.values())), last.code, last.reason)
                 raise unknown or (last if isinstance(last, RateLimited) else summary)
             if not options.stop:
