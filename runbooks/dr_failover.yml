@@ -254,6 +254,8 @@
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
+      vars:
+        drill_defer_key_removal: true
       when: drill_missing_credentials | length == 0
 
 - name: "8 Close: release the lock"

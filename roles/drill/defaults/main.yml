@@ -28,3 +28,4 @@ drill_edges: {}
 drill_health_urls: []
 drill_fallback_urls: {}
 drill_remove_keys_of: all
+drill_defer_key_removal: false

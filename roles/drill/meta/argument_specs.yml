@@ -130,6 +130,10 @@ argument_specs:
         default: all
         choices: [all, run]
         description: Whose keys `remove_keys` deletes, those of all runs in the evidence directory or only this run's.
+      drill_defer_key_removal:
+        type: bool
+        default: false
+        description: Whether `client` leaves its keys for `remove_keys`, as it must until the other region's unreplicated writes have been compared.
   preflight: *main
   credentials:
     short_description: Check that the control machine has the client token and the CA certificate, and reaches the service

@@ -21,7 +21,7 @@
   when: not ansible_check_mode and not __drill_cut_off
   changed_when: false
   until: __drill_seen.rc == 0
-  retries: 20
+  retries: "{{ __drill_client_retries | default(20) }}"
   delay: 0
 
 - name: Record that the client test was skipped
