@@ -134,6 +134,8 @@
       ansible.builtin.include_role:
         name: drill
         tasks_from: remove_keys
+      vars:
+        asked_edge: "{{ (public_edges[hostvars.localhost.serving_region] | first).address }}"  # noqa: var-naming[no-role-prefix] - for drill_urls
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

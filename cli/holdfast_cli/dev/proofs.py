@@ -48,7 +48,7 @@ def long(*arguments: str) -> list[str]:
 GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
-    "client": Group("export and import of 250,000 keys in constant memory; installation with pip", [long("tests/client")]),
+    "client": Group("each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
     "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),

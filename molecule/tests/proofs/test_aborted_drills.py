@@ -46,7 +46,7 @@ class Scene:
     def start(self, fault, **more):
         self.earlier = set(EVIDENCE.glob("*-dr_failover"))
         given = json.dumps({"to": "west", "reason": "an aborted drill", "fault": fault} | DRILL | more)
-        command = [ROOT / "bin/holdfast-deploy", "run", "dr_failover", "-e", given]
+        command = ["env", "--default-signal=HUP", ROOT / "bin/holdfast-deploy", "run", "dr_failover", "-e", given]
         with self.log.open("w") as log:
             streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
             self.process = subprocess.Popen(command, cwd=ROOT, env=USERS_ENVIRONMENT, start_new_session=True, **streams)
