@@ -66,8 +66,18 @@ match verb:
     case "run" if "--detach" in words:
         name = next(w for w in words if w.startswith("--name=")).split("=")[1]
         options = words[words.index(config["image"]) + 1 :]
-        own = ["--daemonize", "yes", "--pidfile", str(pid_of(name)), "--logfile", str(place / "private.log")]
-        subprocess.run(["redis-server", *options, *own], check=True)
+        with (place / "private.log").open("a") as log:
+            server = subprocess.Popen(["redis-server", *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+        pid_of(name).write_text(str(server.pid))
+        ping = ["redis-cli", "-e", "-s", options[options.index("--unixsocket") + 1], "ping"]
+        while server.poll() is None and subprocess.run(ping, capture_output=True).returncode:
+            time.sleep(0.02)
+        # Like the kernel, kill a server that has outgrown --memory.
+        used = subprocess.run([*ping[:-1], "info"], capture_output=True, text=True).stdout.partition("used_memory:")[2].split()
+        if used and any(int(used[0]) > int(word[len("--memory=") : -1]) for word in words if word.startswith("--memory=")):
+            server.kill()
+            server.wait()
+        (place / f"{name}.exit").write_text("137" if server.returncode == -signal.SIGKILL else str(server.returncode or 0))
     case "run":
         holdfast(words[words.index(config["image"]) + 1 :])
     case "exec" if "compare" in words and (place / "no_compare").exists():
@@ -82,7 +92,9 @@ match verb:
         to = ["-h", "127.0.0.1", "-p", str(config["ports"][words[0]]), "--user", "tester", "--no-auth-warning"]
         sys.exit(subprocess.run(["redis-cli", *to, *words[2:]], env=os.environ | {"REDISCLI_AUTH": config["password"]}).returncode)
     case "inspect" if "HostConfig.Memory" in words[1]:
-        print(config["image"], 0)
+        print(config["image"], config.get("memory", 0))
+    case "inspect" if "State.ExitCode" in words[1] and words[-1].startswith("restored_"):
+        print("running" if running(words[-1]) else "exited", (place / f"{words[-1]}.exit").read_text())
     case "inspect" if "State.Status" in words[1]:
         is_backup = words[-1].startswith("backup_")
         print("running" if is_backup or running(words[-1]) else "exited")

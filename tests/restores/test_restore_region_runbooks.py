@@ -215,6 +215,27 @@ def test_a_region_is_restored_to_its_state_a_few_seconds_ago(east: RestoredRegio
 
 
 @pytest.mark.long
+def test_after_a_mass_deletion_a_host_without_spare_memory_restores_without_a_preview(east: RestoredRegion) -> None:
+    node = east.region.nodes["db_g1"].client()
+    node.setrange("bulk", 60_000_000, "x")
+    to = two_writes(east, "wanted", "wrong")
+    node.delete("bulk")
+    (east.root / "meminfo").write_text(f"MemAvailable: {170 * 1024} kB\n")
+    given = {"to": to, "__restore_region_meminfo": str(east.root / "meminfo")}
+
+    code, output = east.play("restore_key", face="cp", key="k", **given)
+    assert code != 0 and "-e without=db_g1" in output and east.staged() == [], output
+    code, output = east.play("restore_key", face="cp", key="k", without="db_g1", **given)
+    assert code == 0, output
+
+    code, output = east.play("restore_region", confirm="east", **given)
+    assert code == 0 and "NO PREVIEW on host-db_g1" in output and "db_g2 CP:" in output, output
+    assert_value(east, "wanted")
+    assert east.region.nodes["db_g1"].client().delete("bulk") == 1
+    wait_for("settled", lambda: east.region.states() == ["member"] * 3)
+
+
+@pytest.mark.long
 def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
     """A run that loses its lock while fencing swaps no data; one that loses it while swapping promotes no node. A rerun finishes."""
     to = two_writes(east, "kept", "undone")

@@ -105,3 +105,12 @@ def test_the_scratch_redis_is_the_first_oom_victim_and_reports_startup_errors(tm
     (tmp_path / "appendonlydir" / "appendonly.aof.manifest").write_text("nonsense\n")
     with pytest.raises(Refused, match="cannot load"), ScratchNode(tmp_path):
         pass
+
+
+def test_a_killed_scratch_node_is_blamed_on_memory_and_not_on_the_backup(tmp_path, monkeypatch):
+    (tmp_path / "redis-server").write_text("#!/bin/sh\nkill -KILL $$\n")
+    (tmp_path / "redis-server").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(Refused) as refusal, ScratchNode(tmp_path):
+        pass
+    assert "memory" in refusal.value.fix

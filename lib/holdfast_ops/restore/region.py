@@ -224,6 +224,12 @@ def restore_region_preview(compared: list[dict[str, Any]]) -> list[str]:
     """Summarizes `holdfast backup compare` in one line per node and mode. Contains counts, but no keys."""
     lines = []
     for result in compared:
+        if "shortage" in result:
+            lines.append(
+                f"NO PREVIEW on {result['host']}: {result['shortage']}. The restore needs no second copy in memory, but this data has not "
+                "been test-loaded. For a preview, cancel and free some memory there"
+            )
+            continue
         for mode in ("cp", "ap"):
             found = result[mode]
             newest = f"; newest write undone: {found['newest_write_undone']}" if found["newest_write_undone"] else ""
@@ -236,7 +242,7 @@ def restore_region_preview(compared: list[dict[str, Any]]) -> list[str]:
 
 def restore_region_examples(compared: list[dict[str, Any]]) -> list[str]:
     """Sample keys for the operator's terminal. They are user data, so they must not go into a record."""
-    examples = {f"{e['face']}:{e['key']} ({e['what']})" for result in compared for e in result["examples"]}
+    examples = {f"{e['face']}:{e['key']} ({e['what']})" for result in compared for e in result.get("examples", ())}
     return [f"for example: {', '.join(sorted(examples)[:20])}"] if examples else []
 
 

@@ -4,6 +4,14 @@
     - name: Start a temporary Redis on the staged data
       ansible.builtin.import_tasks: private.yml
 
+    - name: Check that the backup fits in memory
+      ansible.builtin.assert:
+        that: __restore_region_loaded.shortage == ''
+        fail_msg: >-
+          On {{ inventory_hostname }}, {{ __restore_region_loaded.shortage }}. Free or add memory there, and run the same command again. If the other
+          hosts have enough, add -e without={{ (restore_region_without + restore_region_private_nodes) | join(',') }}.
+        quiet: true
+
     - name: Read the keys
       holdfast_command:
         service: backup_{{ item }}

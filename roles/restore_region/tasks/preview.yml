@@ -1,5 +1,6 @@
 # Describes what the restore would change on each node. Needs the staged data and running nodes. Sets restore_region_preview_lines (counts
 # only) and restore_region_example_lines, which contains users' keys and must go only to the terminal.
+# A host without memory for a second Redis is left out with a warning, because the restore itself needs none.
 - name: Preview the restore
   block:
     - name: Start a temporary Redis on the staged data
@@ -12,10 +13,13 @@
       loop: "{{ restore_region_private_nodes }}"
       register: __restore_region_compared
       changed_when: false
+      when: __restore_region_loaded.shortage == ''
 
     - name: Parse the comparison
       ansible.builtin.set_fact:
-        __restore_region_comparison: "{{ __restore_region_compared.results | map(attribute='stdout_lines') | map('last') | map('from_json') | list }}"
+        __restore_region_comparison: >-
+          {{ [{'host': inventory_hostname, 'shortage': __restore_region_loaded.shortage}] if __restore_region_loaded.shortage
+             else __restore_region_compared.results | map(attribute='stdout_lines') | map('last') | map('from_json') | list }}
 
     - name: Combine the comparisons of all hosts
       ansible.builtin.set_fact:

@@ -11,6 +11,7 @@ __restore_region_confirmation: "{{ ['--confirm=' ~ restore_region_accept_unseen]
 __restore_region_record: >-
   {{ restore_region_plan | dict2items | selectattr('key', 'in', ['run', 'to', 'undo', 'without', 'fence', 'adopt']) | items2dict }}
 
+__restore_region_meminfo: /proc/meminfo
 # Options for the temporary Redis. It loads the files as a node would, but has no network and is the OOM killer's first choice.
 __restore_region_private:
   - --network=none

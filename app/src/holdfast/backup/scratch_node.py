@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -89,7 +90,13 @@ class ScratchNode(UnixConnection):
             Path(f"/proc/{self._process.pid}/oom_score_adj").write_text("1000", encoding="ascii")
         try:
             while True:
-                if self._process.poll() is not None:
+                code = self._process.poll()
+                if code == -signal.SIGKILL:
+                    raise Refused(
+                        f"Redis was killed while loading {self._directory}, probably for lack of memory",
+                        "free or add memory, or use a larger machine; this does not mean that the backup is damaged",
+                    )
+                if code is not None:
                     log_tail = log.read_text(errors="replace").strip().splitlines()[-3:]
                     raise Refused(
                         f"Redis cannot load {self._directory}: {' / '.join(log_tail)}",
