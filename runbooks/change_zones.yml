@@ -52,6 +52,16 @@
       ansible.builtin.include_role: {name: membership, tasks_from: preflight}
       when: inventory_hostname == membership_change.asked
 
+    # Departing nodes run until they have left. An unfinished change must be able to resume, because playbooks refuse to run until then.
+    - name: Check that the rest can serve without the departing edges
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: remaining
+      vars:
+        upkeep_regions: "{{ membership_change.during }}"
+        upkeep_outages: ["{{ membership_change.leaving_hosts | product(['edge']) | map('join', '/') | list }}"]
+      when: membership_change.leaving_hosts | length > 0 and not membership_change.begun
+
     - name: Allow the inventory to differ from the deployed nodes
       ansible.builtin.set_fact: {region_changes_nodes: true}
 
@@ -77,7 +87,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ membership_change.serving }}"
-        evidence_plan: "{{ membership_change.lines }}"
+        evidence_plan: "{{ membership_change.lines + upkeep_missing | default([]) }}"
 
 - name: "4 Prepare: mark the change as started"
   hosts: *all

@@ -68,6 +68,15 @@
       vars: {upkeep_nodes: "{{ upkeep_replace_plan.nodes }}"}
       when: upkeep_replace_plan.before != '' and inventory_hostname == upkeep_replace_plan.asked
 
+    # Replacing a host that is already lost takes nothing down.
+    - name: Check that the rest can serve without the old host
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: remaining
+      vars:
+        upkeep_outages: [["{{ host }}"]]
+      when: upkeep_replace_plan.lives or hostvars[upkeep_replace_plan.asked or host].upkeep_old_host_running | default(false)
+
 - name: "2 Preflight: check the inventory"
   ansible.builtin.import_playbook: ../playbooks/preflight.yml
 
@@ -80,7 +89,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ host }}"
-        evidence_plan: "{{ upkeep_replace_steps }}"
+        evidence_plan: "{{ upkeep_replace_steps + upkeep_missing | default([]) }}"
 
 - name: "4 Prepare: mark the new host"
   hosts: *host

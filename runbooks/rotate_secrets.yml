@@ -47,6 +47,14 @@
       # Do not require a token if this run replaces the tokens: that is how operators recover from a lost one.
       vars: {drill_credentials: "{{ ['ca'] if 'tokens' in rotation_selected_kinds and 'use' in rotation_planned_steps else ['token', 'ca'] }}"}
 
+    - name: Check that the region can serve while the witness restarts with new passwords
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: remaining
+      vars:
+        upkeep_outages: [["{{ witness_host }}/witness"]]
+      when: witness_wanted | bool and 'redis' in rotation_selected_kinds
+
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
@@ -55,7 +63,8 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ stage }}"
-        evidence_plan: ["Rotate {{ rotation_selected_kinds | join(', ') }}: {{ rotation_planned_steps | join(', then ') }}"]
+        evidence_plan: >-
+          {{ ['Rotate ' ~ rotation_selected_kinds | join(', ') ~ ': ' ~ rotation_planned_steps | join(', then ')] + upkeep_missing | default([]) }}
 
 - name: "4 Prepare: accept the new secrets"
   hosts: zones:operations

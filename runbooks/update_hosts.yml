@@ -47,6 +47,14 @@
     - name: Select the hosts to update
       ansible.builtin.import_role: {name: upkeep, tasks_from: chosen}
 
+    - name: Check that the rest can serve without each host
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: remaining
+      vars:
+        upkeep_outages: "{{ upkeep_update_plan.outages }}"
+      when: upkeep_update_plan.hosts | length > 0
+
 - name: "3 Confirm: review the plan"
   hosts: *all
   become: true
@@ -56,7 +64,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: update
-        evidence_plan: "{{ upkeep_update_plan.lines }}"
+        evidence_plan: "{{ upkeep_update_plan.lines + upkeep_missing | default([]) }}"
       when: upkeep_update_plan.hosts | length > 0
 
 - name: "4 Prepare: mark the hosts"
@@ -82,6 +90,13 @@
           ansible.builtin.include_role: {name: evidence, tasks_from: renew, apply: {delegate_to: "{{ lock_host }}"}}
           loop: "{{ upkeep_update_plan.there }}"
           loop_control: {loop_var: lock_host}
+
+        - name: Check that the rest can still serve without the host
+          ansible.builtin.include_role:
+            name: upkeep
+            tasks_from: remaining
+          vars:
+            upkeep_outages: [["{{ inventory_hostname }}"]]
 
         - name: Drain the host
           ansible.builtin.include_role: {name: upkeep, tasks_from: drain}

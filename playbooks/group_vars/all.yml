@@ -321,8 +321,12 @@ verify_backup_nodes: "{{ redis_node_nodes | map(attribute='name') | list if inve
 verify_proves_restores: "{{ inventory_hostname in groups.operations }}"
 verify_report_file: "{{ evidence_directory }}/verify.json"
 
-# For runbooks/replace_host.yml and runbooks/update_hosts.yml.
+# For the runbooks that take hosts down.
 upkeep_regions: "{{ regions }}"
+upkeep_witness_host: "{{ witness_host }}"
+upkeep_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([]), source=inventory_hostname) }}"
+upkeep_domain: >-
+  {{ public_domain if upkeep_name_servers and hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd' else '' }}
 # Every host's address as seen from the host being replaced. The viewpoint matters because two private networks may contain the same address.
 upkeep_addresses: >-
   {{ lookup('topology', 'addresses', names=(groups.zones + groups.operations) | unique, source=host if host | default('') in groups.all else inventory_hostname)

@@ -11,3 +11,7 @@ upkeep_reboot: "{{ reboot | default('') | string | lower }}"
 upkeep_restart_command: ""
 upkeep_boot_seconds: 900
 upkeep_succeeded: false
+upkeep_outages: []
+upkeep_name_servers: []
+upkeep_domain: ""
+upkeep_witness_host: ""

@@ -6,7 +6,7 @@ argument_specs:
         type: str
         default: "{{ host | default('') }}"
         description: Name of the host to replace, from the operator's -e host=...
-      upkeep_regions:
+      upkeep_regions: &regions
         type: dict
         required: true
         description: "For each region its nodes: name, host and address."
@@ -76,6 +76,28 @@ argument_specs:
   drain: *main
   back: *main
   done: *main
+  remaining:
+    short_description: Fail unless a quorum, an edge, a name server and a source of leases remain
+    options:
+      upkeep_regions: *regions
+      upkeep_outages:
+        type: list
+        elements: list
+        default: []
+        description: The planned outages, one after the other. Each lists what is down together, as `HOST`, `HOST/edge` or `HOST/witness`.
+      upkeep_name_servers:
+        type: list
+        elements: dict
+        default: []
+        description: "The name servers' hosts: name, and the address at which this host reaches each."
+      upkeep_domain:
+        type: str
+        default: ""
+        description: The domain that they serve; empty if Holdfast runs no name servers.
+      upkeep_witness_host:
+        type: str
+        default: ""
+        description: The host of the witness, if there is one.
   monitor:
     short_description: Export metrics on pending image updates, a pending reboot and the last upkeep
     options:

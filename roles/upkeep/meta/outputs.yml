@@ -3,3 +3,4 @@ upkeep_update_plan: {from: chosen, description: The `hosts` to update and a summ
 upkeep_replace_plan: {from: replacement, description: The replaced host's `nodes` and previous address (`before`).}
 upkeep_replace_steps: {from: replacement, description: "The replacement's steps, for the confirmation prompt."}
 upkeep_old_host_running: {from: before, description: Whether a node still responds at the previous address.}
+upkeep_missing: {from: remaining, description: "What has no substitute during the outages, as lines for the plan."}

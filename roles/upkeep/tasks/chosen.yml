@@ -9,9 +9,3 @@
     msg: "{{ upkeep_update_plan.rest }}"
   run_once: true
   when: upkeep_update_plan.rest != ''
-
-- name: Check quorum without each selected host
-  ansible.builtin.include_tasks: others.yml
-  when:
-    - inventory_hostname in upkeep_update_plan.hosts and not upkeep_update_plan.goes_on
-    - upkeep_region != '' and upkeep_region == __upkeep_serving

@@ -13,3 +13,6 @@ __upkeep_nodes_wrong: "{{ __upkeep_status | node_problems(upkeep_nodes) }}"
 
 # For chosen.yml: the pending work of each reachable host.
 __upkeep_all_todo: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__upkeep_todo'))) }}"
+
+# For remaining.yml: the verdict on the latest probe.
+__upkeep_remaining: "{{ __upkeep_probes.results | upkeep_remaining(upkeep_outages, upkeep_regions, upkeep_witness_host) }}"

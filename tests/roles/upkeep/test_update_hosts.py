@@ -31,6 +31,7 @@ def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     hosts = {"a1": todo("just-out"), "b1": todo(begun=True), "c1": todo("libc6", begun=True)}
     for reboot in ("", "true"):
         assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], "unfinished hosts may be down, so a1 must not be drained"
+        assert upkeep_chosen(hosts, reboot)["outages"] == [["b1"]], "c1 can be judged only once b1 is back"
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,109 @@
+"""Maintenance runbooks check what remains first. The check is real, as are both regions and the witness; the other roles are stubs."""
+
+import json
+import shlex
+import shutil
+import sys
+
+import pytest
+from loaded_ansible import ROOT
+from programs import write_program
+from real_regions import NAMES, PASSWORD, program, wait_for
+from runbook_stage import ROLE_FACTS, Stage
+
+sys.path.extend(str(ROOT / "app/tests" / folder) for folder in ("unit", "simulation"))
+
+from witnessed import running
+
+NODES = {"a1": ["db_g1"], "b1": ["db_g2"], "c1": ["db_g3"], "d1": list(NAMES), "o1": []}
+REGIONS = {
+    region: {"nodes": [{"name": name, "host": host} for host in hosts for name in NODES[host]], "edges": [{"host": host} for host in hosts]}
+    for region, hosts in {"west": ["a1", "b1", "c1"], "east": ["d1"]}.items()
+}
+LAYOUT = {
+    "upkeep_regions": REGIONS,
+    "upkeep_nodes": f"{{{{ {NODES}[inventory_hostname] }}}}",
+    "upkeep_urls": [],
+    "upkeep_witness_host": "o1",
+    "witness_wanted": True,
+}
+UPDATE_STANDBY = {"upkeep_update_plan": ROLE_FACTS["upkeep_update_plan"] | {"hosts": ["d1"], "outages": [["d1"]]}}
+
+
+@pytest.fixture
+def world(tmp_path):
+    yield from running(tmp_path)
+
+
+@pytest.fixture
+def stage(tmp_path, world):
+    made = Stage(tmp_path / "stage")
+    real, role = ROOT / "roles/upkeep", made.place / "roles/upkeep"
+    for folder in ("defaults", "vars", "library", "meta"):
+        shutil.copytree(real / folder, role / folder, ignore=shutil.ignore_patterns("argument_specs.yml"))
+    shutil.copy(real / "tasks/remaining.yml", role / "tasks")
+    path = f'  environment: {{PATH: "{tmp_path}/{{{{ item }}}}:/usr/bin"}}\n'
+    (role / "tasks/probe.yml").write_text((real / "tasks/probe.yml").read_text() + path)
+    for host, region in (("a1", world.west), ("b1", world.west), ("d1", world.east)):
+        (tmp_path / host).mkdir()
+        settings = [f"{name}={value}" for name, value in region.env("cp").items()]
+        write_program(tmp_path / host / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
+        login = f"-p {region.nodes[NODES[host][0]].port} --user tester --pass {PASSWORD}"
+        write_program(tmp_path / host / "docker", f'#!/bin/sh\nshift 3\nexec redis-cli {login} "$@"\n')
+    world.arm()
+    return made
+
+
+def called(run, entry):
+    return [host for _, name, host in run.called if name == entry]
+
+
+def replace_standby(stage, lives):
+    plan = ROLE_FACTS["upkeep_replace_plan"] | {"lives": lives}
+    return stage.run("replace_host", host="d1", confirm="d1", upkeep_replace_plan=plan, **LAYOUT)
+
+
+def test_the_standby_is_not_drained_if_the_witness_fails_after_preflight(stage, world):
+    fault = {"name": "Lose the witness", "ansible.builtin.shell": f"kill -KILL {world.witness.process.pid}"}
+    (stage.place / "roles/upkeep/tasks/begin.yml").write_text(json.dumps([fault]))
+    run = stage.run("update_hosts", **UPDATE_STANDBY, **LAYOUT)
+    assert world.witness.process.poll() is not None, run.output
+    assert run.code != 0 and not called(run, "upkeep/drain"), run.output
+    assert "while d1 is down" in run.output and "holdfast region auto off" in run.output
+
+
+@pytest.mark.long
+def test_without_the_witness_a_running_standby_is_drained_only_after_disarming(stage, world):
+    world.witness.kill()
+    run = replace_standby(stage, lives=True)
+    assert run.code != 0 and not called(run, "upkeep/drain"), run.output
+    assert replace_standby(stage, lives=False).code == 0, "a lost host can always be replaced"
+    run = stage.run("update_hosts", **UPDATE_STANDBY, **LAYOUT)
+    assert run.code != 0 and not called(run, "upkeep/begin"), run.output
+
+    suggested = run.output.partition("`sudo holdfast region auto ")[2].partition("`")[0]
+    assert world.auto(*suggested.split())[0] == 0
+    run = replace_standby(stage, lives=True)
+    assert run.code == 0 and called(run, "upkeep/drain") == ["d1"], run.output
+
+
+@pytest.mark.long
+def test_without_the_standby_the_witness_is_not_restarted(stage, world):
+    assert stage.run("rotate_secrets", rotation_selected_kinds=["redis"], **LAYOUT).code == 0
+    world.east.kill_nodes()
+    run = stage.run("rotate_secrets", rotation_selected_kinds=["redis"], **LAYOUT)
+    assert run.code != 0 and not called(run, "rotation/advance") and "holdfast region auto off" in run.output, run.output
+    assert stage.run("rotate_secrets", rotation_selected_kinds=["tokens"], **LAYOUT).code == 0
+
+
+@pytest.mark.long
+def test_a_departing_zone_is_drained_only_if_another_edge_serves(stage, world):
+    change = ROLE_FACTS["membership_change"] | {"during": REGIONS, "leaving_hosts": {"c1": "a1"}}
+    run = stage.run("change_zones", membership_change=change, **LAYOUT)
+    assert run.code != 0 and not called(run, "membership/begin") and "c1/edge" in run.output, run.output
+
+    apps = [world.west.run("serve", mode) for mode in ("cp", "ap")]
+    wait_for("both serve", lambda: all(app.ready() for app in apps))
+    edge = {"upkeep_urls": f"{{{{ {[f'http://127.0.0.1:{app.port}' for app in apps]} if upkeep_nodes else [] }}}}", "upkeep_zone": "shared"}
+    run = stage.run("change_zones", membership_change=change, **LAYOUT | edge)
+    assert run.code == 0, run.output
