@@ -75,7 +75,8 @@
       ansible.builtin.import_role: {name: restore_region, tasks_from: keys}
 
     - name: Find the backups for the target time
-      ansible.builtin.import_role: {name: restore, tasks_from: find}
+      ansible.builtin.include_role: {name: restore, tasks_from: find}
+      when: restore_nodes | length > 0
 
     - name: Register cleanup of the staged data
       ansible.builtin.import_role: {name: evidence, tasks_from: undo}
@@ -84,11 +85,11 @@
     # The nodes keep serving while the data is staged.
     - name: Stage the restored data
       ansible.builtin.include_role: {name: restore, tasks_from: make}
-      when: not ansible_check_mode
+      when: restore_nodes | length > 0 and not ansible_check_mode
 
     - name: Extract the keys
       ansible.builtin.include_role: {name: restore_region, tasks_from: extract}
-      when: not ansible_check_mode
+      when: restore_nodes | length > 0 and not ansible_check_mode
 
     - name: Compare them with the current values
       ansible.builtin.include_role: {name: drill, tasks_from: beside}
