@@ -58,6 +58,13 @@
     - name: Check that the region can do without the zone
       ansible.builtin.import_role: {name: drill, tasks_from: zone_plan}
 
+    - name: Check that the rest can serve without the zone's host
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: remaining
+      vars:
+        upkeep_outages: [["{{ drill_zone_target.host }}"]]
+
     - name: Select the zone's host
       ansible.builtin.group_by: {key: drilled_zone}
       changed_when: false
@@ -72,7 +79,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ drill_zone | string }}"
-        evidence_plan: "{{ drill_zone_steps }}"
+        evidence_plan: "{{ drill_zone_steps + upkeep_missing | default([]) }}"
 
 # This runbook has no phase 5 Switch (the point of no return), so any failure from here on is rolled back, which brings the zone back.
 - name: "4 Prepare: take the zone down"
