@@ -20,6 +20,7 @@ from .summary import Row
 #: Actions whose message is written for the operator, and gives both cause and fix.
 CHECKS = re.compile(r"(ansible\.builtin\.)?(assert|fail)")
 CREDENTIAL = re.compile(r"""(pass(word|phrase)?|secret|token|_key)\w*["']?\s*[=:]""", re.IGNORECASE)
+UNCHANGED = "Nothing was changed."
 LONGEST, OUTPUT_LINES = 1500, 5
 
 
@@ -83,6 +84,8 @@ class Stop:
         if first and first.is_check and not self.lost:
             where = "" if first.once else f", on {', '.join(self.failures)}"
             cause = f"The run ended in {self.title}{where}: {first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
+            if state != UNCHANGED:  # a check cannot know about a drill's fault
+                cause = cause.replace(f" {UNCHANGED}", "")
             # Do not suggest repeating the same command: a failed check's message may ask for other arguments.
             return [("Cause", cause if state in cause else f"{cause} {state}"), *([("Next", self._next())] if self.next_step else [])]
         cause = f"{self._cause()} {state}\n{first.message if first else ''}".rstrip()
@@ -101,7 +104,7 @@ def state(phase: int | None, switch_started: bool, rolled_back: bool) -> str:
         return "The switch (phase 5) had begun, so it was not rolled back."
     if rolled_back:
         return "The run's changes were rolled back."
-    return "Nothing was changed." if (phase or 0) < 4 else "Nothing was switched."
+    return UNCHANGED if (phase or 0) < 4 else "Nothing was switched."
 
 
 def next_step(play: Any) -> str:

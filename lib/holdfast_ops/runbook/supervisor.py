@@ -386,7 +386,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         incomplete, warnings = self._roll_back(everything=rolls_back)
         self._stop_drill()
         if self._changed_nothing():
-            state = "Nothing was changed."
+            state = stop.UNCHANGED
             if not self._resumes():
                 self._release_lock()
         elif rolls_back:

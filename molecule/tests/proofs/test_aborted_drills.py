@@ -23,7 +23,8 @@ from watched import MONITORS, alerts
 __all__ = ["pager"]  # a fixture
 
 EAST, WEST = ("lab-a1", "lab-b1", "lab-c1"), "lab-dr1"
-DRILL = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
+#: These tests need no fine RTO. At higher rates, a region that keeps serving behind a cut link leaves two slow cores no time to fence it.
+DRILL = {"drill": True, "drill_writes_per_second": 5, "drill_reads_per_second": 2}
 OUTAGE_ALERTS = {"RegionUnseen", "ServiceDown", "NoRegionServes"}
 FIVE_MINUTES = 300
 
@@ -157,11 +158,12 @@ def test_a_failure_after_the_power_off_powers_the_region_on(scene):
 
 
 def test_an_isolation_that_has_ended_aborts_the_drill_after_fencing(scene):
-    scene.start("link", accept_unfenced="east")
+    scene.start("partition", accept_unfenced="east")
     scene.is_broken()
     succeeded(on(EAST[2], "nft flush set inet holdfast_isolation isolated"))
     scene.is_fenced()
     scene.ends(2)
+    assert "persistent" in json.loads((scene.directory / "record.json").read_text())["failed_task"]
     scene.east_serves()
     assert not scene.pages() & OUTAGE_ALERTS
 

@@ -210,7 +210,10 @@ def _problems(result: dict[str, Any], report: Report) -> list[str]:
     elif report.ended.get("requests") not in (None, report.requests):
         problems.append(f"the probe made {report.ended['requests']} requests, but its log contains {report.requests}")
     if not result["verified"]:
-        problems.append("writes were not read back: run `holdfast probe verify`, then regenerate the report")
+        problems.append(
+            "writes were not read back: unless the drill was rolled back, run `holdfast probe verify`, then regenerate "
+            "the report"
+        )
     for mode, stats in result["modes"].items():
         never, holes = stats["recovery"].get(NEVER_READ, 0), stats["recovery"]["unrecorded"]
         if never:
