@@ -7,8 +7,11 @@ does not report whether a failed request was sent.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
+import socket
 import ssl
+import struct
 import time
 from collections import deque
 from collections.abc import Callable
@@ -67,6 +70,7 @@ class Connection(asyncio.Protocol):
         self.idle_since = 0.0
         self.usable = True
         self._transport: asyncio.Transport | None = None
+        self._socket: socket.socket | None = None
         self._done: Done | None = None
         self._parser = Parser()
         self._deadline = 0.0
@@ -74,7 +78,7 @@ class Connection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.Transport)  # noqa: S101  (for the type checker)
-        self._transport = transport
+        self._transport, self._socket = transport, transport.get_extra_info("socket")
 
     def data_received(self, data: bytes) -> None:
         if self._done is None:
@@ -118,6 +122,11 @@ class Connection(asyncio.Protocol):
 
     def close(self) -> None:
         self.usable = False
+        if self._done is not None and self._socket is not None:
+            # Reset the connection. Otherwise the kernel keeps retransmitting the abandoned request, and a write can
+            # arrive after a partition has ended and its key has been removed.
+            with contextlib.suppress(OSError):
+                self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         if self._transport is not None:
             self._transport.abort()
 
