@@ -159,9 +159,8 @@ def test_a_failure_after_the_power_off_powers_the_region_on(scene):
 
 def test_an_isolation_that_has_ended_aborts_the_drill_after_fencing(scene):
     scene.start("partition", accept_unfenced="east")
-    scene.is_broken()
-    succeeded(on(EAST[2], "nft flush set inet holdfast_isolation isolated"))
     scene.is_fenced()
+    succeeded(on(EAST[2], "nft flush set inet holdfast_isolation isolated"))
     scene.ends(2)
     assert "persistent" in json.loads((scene.directory / "record.json").read_text())["failed_task"]
     scene.east_serves()
