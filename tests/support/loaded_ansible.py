@@ -52,6 +52,7 @@ for line in sys.stdin:
     child = os.fork()
     if not child:
         signal.alarm(run["seconds"])
+        signal.signal(signal.SIGHUP, signal.SIG_DFL)  # the tests may run under nohup
         os.environ.clear()
         os.environ.update(run["env"])
         os.chdir(run["cwd"])

@@ -19,5 +19,4 @@ def test_a_timeout_resets_the_connection():
     with socket.create_server(("127.0.0.1", 0)) as server:
         asyncio.run(write(server.getsockname()[1]))
         with server.accept()[0] as connection, pytest.raises(ConnectionResetError):
-            while connection.recv(4096):
-                pass
+            list(iter(lambda: connection.recv(4096), b""))

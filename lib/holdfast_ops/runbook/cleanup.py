@@ -68,7 +68,7 @@ LiteralDumper.add_representer(
 def write(file: Path, undo: list[Undo], declared: Any) -> None:
     """Write the rollback playbook, last change first. It can be run again once unreachable hosts are back."""
     plays = []
-    for one in sorted(undo[::-1], key=lambda one: not one.first):
+    for one in sorted(undo, key=lambda one: one.first)[::-1]:
         role = {"name": one.what["role"], "tasks_from": one.what["tasks_from"], "rolespec_validate": False}
         task = {
             "name": f"Undo {role['name']}, {role['tasks_from']}",

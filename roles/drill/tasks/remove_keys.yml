@@ -24,7 +24,7 @@
           [ -z "${paths[0]}" ] || {{ __drill_remove | map('quote') | join(' ') }} "${paths[@]}"
         executable: /bin/bash
       vars:
-        __drill_other_runs: "{{ (drill_directory | dirname | quote) ~ '/*/' if drill_remove_keys_of | default('all') == 'all' else '' }}"
+        __drill_other_runs: "{{ (drill_directory | dirname | quote) ~ '/*/' if drill_remove_keys_of == 'all' else '' }}"
         __drill_remove: >-
           {{ __drill_python + ['probe', 'remove-keys', '--target=cp/cp=' ~ drill_urls.cp, '--target=ap/ap=' ~ drill_urls.ap] + __drill_client_arguments }}
       register: __drill_removal
