@@ -29,6 +29,7 @@ EMPTY_RESULT = {"changed": False, "rc": 0, "stdout": "", "stdout_lines": [], "re
 FACTS: dict[str, Any] = {
     "drill_report_result": {"stdout": '{"rto_seconds": 12.5}'},
     "__dns_failover_asked": {"answers": [{"epoch": 7}]},
+    "drill_isolation_seconds": 240,
     "drill_missing_credentials": ["a token file"],
     "__drill_extracts": {"files": []},
     "__evidence_stale": "Pull first.",

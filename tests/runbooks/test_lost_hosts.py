@@ -87,7 +87,7 @@ class NameServers:
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
-        [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
+        [self.play] = [play for play in plays if play["hosts"] == "name_servers" and play["name"].startswith("2 Preflight")]
         del self.play["vars"]
 
     def run(self, **servers):
