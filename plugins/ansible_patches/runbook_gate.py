@@ -28,8 +28,8 @@ class Outcome:
     aborted: bool
 
 
-def install(admit: Callable[[str], Decision], passed: Callable[[Outcome], bool], passwords: dict[str, str | None]) -> None:
-    """Call `admit` with each play's name before it runs, and `passed` afterwards. Call `require_tested` first.
+def install(admit: Callable[[Any], Decision], passed: Callable[[Outcome], bool], passwords: dict[str, str | None]) -> None:
+    """Call `admit` with each play before it runs, and `passed` afterwards. Call `require_tested` first.
 
     `passwords` receives the run's SSH and become passwords, which Ansible does not pass to callbacks.
     """
@@ -41,7 +41,7 @@ def install(admit: Callable[[str], Decision], passed: Callable[[Outcome], bool],
     @functools.wraps(run)
     def guarded(manager: TaskQueueManager, play: Any) -> int:
         passwords.update(manager.passwords)
-        if (decision := admit(str(play.get_name()))) != "run":
+        if (decision := admit(play)) != "run":
             return int(manager.RUN_OK if decision == "skip" else manager.RUN_FAILED_BREAK_PLAY)
         failures, unreachable = dict(manager._stats.failures), set(manager._unreachable_hosts)
         ended: AnsibleEndPlay | None = None

@@ -17,6 +17,16 @@
     evidence_name: "{{ to }}"
     evidence_plan: "{{ drill_fault | drill_region_steps(region_other, to, drill_hosts, drill_power_on_command | default('') != '') }}"
 
+# Phase 1 continues without hosts that become unreachable, as a real failover must.
+- name: Check that the standby has lost no host since the checks
+  ansible.builtin.assert:
+    that: checked_hosts is subset(ansible_play_hosts)
+    fail_msg: >-
+      The drill was not started, because {{ checked_hosts | difference(ansible_play_hosts) | join(', ') }} became
+      unreachable. Bring the host back, then run the drill again.
+    quiet: true
+  run_once: true
+
 - name: Have a rollback report a takeover that it came too late to prevent
   ansible.builtin.import_role:
     name: evidence

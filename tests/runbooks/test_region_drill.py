@@ -83,6 +83,12 @@ def test_a_refused_drill_neither_silences_nor_breaks_anything(drill, fault, obst
     assert "monitoring/silence" not in done.steps
 
 
+@long
+def test_a_standby_that_loses_a_host_during_the_checks_is_not_drilled(drill):
+    done = drill("partition", to="east", confirm="east", lost_at=["region/can_serve", "b1"])
+    assert (done.code, done.records[0]["fault"], done.undone) == (2, None, []) and "drill/standby" in done.steps, done.output
+
+
 @each_fault()
 def test_a_failure_before_fencing_ends_the_fault(drill, fault):
     done = drill(fault, broken=real_preflight())

@@ -121,7 +121,7 @@ from ansible.plugins.action import ActionBase
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         entry, host = self._task.args["entry"], task_vars["inventory_hostname"]
-        if host in task_vars["dead"]:
+        if host in task_vars["dead"] or task_vars.get("lost_at") == [entry, host]:
             raise AnsibleConnectionFailure(f"{host} does not answer")
         file, _, line = self._task.play.get_path().rpartition(":")
         call, undoes = f"{line}|{entry}|{host}", file.endswith("put_back.yml")
@@ -339,6 +339,7 @@ class Stage:
         """Run a runbook. `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails.
 
         `broken` can also be an entry point. `signals` maps entry points to the signal that the run receives when they are called.
+        `lost_at` is [entry point, host]: the call at which that host becomes unreachable.
         """
         place = self.place / str(next(self.numbers))
         (place / "evidence").mkdir(parents=True)

@@ -42,6 +42,10 @@ CONTROLLER_ACTIONS = re.compile(
 )
 
 
+def source(play: Any) -> Path:
+    return Path(play.get_path().rpartition(":")[0])
+
+
 def host_aliases(playbook: Any) -> dict[str, list[str]]:
     """Inventory name -> the host's address and zone, which alerts and logs show in place of the name."""
     manager = playbook.get_plays()[0].get_variable_manager()
@@ -140,7 +144,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self.failures.clear()
         # Plays imported from outside runbooks/ belong to the current phase. Ansible announces a play without hosts even if it is skipped.
-        if Path(play.get_path().rpartition(":")[0]).parent.name == "runbooks" and not self.gate.skips(str(play.get_name())):
+        if source(play).parent.name == "runbooks" and not self.gate.skips(str(play.get_name())):
             self._enter_phase(str(play.get_name()).strip())
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
@@ -188,14 +192,15 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self._task_ended(skipped=False, acted=True)
         self.unreachable.setdefault(result._host.get_name(), stop.Failure.of(result))
 
-    def _admit(self, play: str) -> runbook_gate.Decision:
+    def _admit(self, play: Any) -> runbook_gate.Decision:
         if self.signals.received:  # Python drops a KeyboardInterrupt that arrives in a destructor or a fork handler
             raise KeyboardInterrupt
-        decision = self.gate.admit(play)
-        may_change = phase_number(play) in (0, *range(PREPARE, CLOSE))
+        name = str(play.get_name())
+        decision = self.gate.admit(name)
+        may_change = phase_number(name) in (0, *range(PREPARE, CLOSE)) and not source(play).match("playbooks/preflight.yml")
         if decision == "run" and may_change and self.record_file and (refusals := self.locks.commit()):
             failures = {host: stop.Failure("Renew the lock", message, is_check=True, once=False) for host, message in refusals.items()}
-            self.stop = stop.Stop(f"the play {play}", None, failures, lost=False, next_step="")
+            self.stop = stop.Stop(f"the play {name}", None, failures, lost=False, next_step="")
             return "stop"
         return decision
 

@@ -40,6 +40,18 @@ def test_the_lock_of_a_run_that_is_killed_in_preflight_stops_pausing(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(("imported", "keeps_pausing"), [("preflight", False), ("zones", True)])
+def test_of_the_imported_playbooks_only_preflight_counts_as_changing_nothing(tmp_path, imported, keeps_pausing):
+    runs = Runs(tmp_path)
+    (tmp_path / "playbooks").mkdir()
+    (tmp_path / f"playbooks/{imported}.yml").write_text(PREFLIGHT.replace("2 Preflight", "Check"))
+    step = f"- ansible.builtin.import_playbook: ../playbooks/{imported}.yml\n"
+    (tmp_path / "runbooks/move.yml").write_text(RUNBOOK.replace("- name: 3 Confirm", f"{step}- name: 3 Confirm"))
+    runs.run("-e", "sent=9", *WITH_WITNESS)
+    assert pauses(runs.lock(), 0) and pauses(runs.lock(), 300) == keeps_pausing
+
+
+@pytest.mark.long
 def test_a_run_that_resumes_a_half_done_one_keeps_the_pause(tmp_path):
     runs = Runs(tmp_path)
     runs.hold(age=0)
