@@ -2,6 +2,10 @@
 # repositories and, with rest:, store them. Part of site.yml, which prepares the certificates, firewall port and Redis user.
 # Run it alone to change only backup settings:
 #   holdfast-deploy backup -i INVENTORY
+- name: Lock the deployment
+  ansible.builtin.import_playbook: _lock.yml
+  when: backup_wanted | bool
+
 - name: Set up the backup repositories
   hosts: operations
   gather_facts: false

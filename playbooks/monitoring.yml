@@ -1,5 +1,9 @@
 # Deploys the exporters and monitors, if the inventory has a group monitors (or exporters_monitors, for your own Prometheus). Runs last in site.yml.
 #   holdfast-deploy monitoring -i INVENTORY
+- name: Lock the deployment
+  ansible.builtin.import_playbook: _lock.yml
+  when: exporters_monitors | length > 0
+
 - name: Deploy exporters and monitors
   hosts: zones:operations
   gather_facts: false

@@ -1,5 +1,11 @@
 # Deploys the name servers. Only a runbook changes which region the DNS records point to; a new or returning server adopts the records of the others. With
 # --limit, only the selected servers are consulted.
+- name: Lock the deployment
+  ansible.builtin.import_playbook: _lock.yml
+  vars:
+    evidence_deployment_yields: false  # an unfinished failover may need this playbook before it can be resumed
+  when: groups.name_servers | default([]) | length > 0
+
 - name: Read the current DNS records
   hosts: name_servers
   gather_facts: false

@@ -28,11 +28,8 @@ class Outcome:
     aborted: bool
 
 
-def install(admit: Callable[[Any], Decision], passed: Callable[[Outcome], bool], passwords: dict[str, str | None]) -> None:
-    """Call `admit` with each play before it runs, and `passed` afterwards. Call `require_tested` first.
-
-    `passwords` receives the run's SSH and become passwords, which Ansible does not pass to callbacks.
-    """
+def install(admit: Callable[[Any], Decision], passed: Callable[[Outcome], bool]) -> None:
+    """Call `admit` with each play before it runs, and `passed` afterwards. Call `require_tested` first."""
     # Imported late, so that the callback still loads on an untested ansible-core and can refuse to run.
     from ansible.executor.task_queue_manager import AnsibleEndPlay
 
@@ -40,7 +37,6 @@ def install(admit: Callable[[Any], Decision], passed: Callable[[Outcome], bool],
 
     @functools.wraps(run)
     def guarded(manager: TaskQueueManager, play: Any) -> int:
-        passwords.update(manager.passwords)
         if (decision := admit(play)) != "run":
             return int(manager.RUN_OK if decision == "skip" else manager.RUN_FAILED_BREAK_PLAY)
         failures, unreachable = dict(manager._stats.failures), set(manager._unreachable_hosts)

@@ -141,7 +141,7 @@ class ActionModule(ActionBase):
         task.args = called
         given = self._connection, self._play_context, self._loader, self._templar, self._shared_loader_obj
         call = self._shared_loader_obj.action_loader.get("call", task, *given)
-        return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}}
+        return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}, "rival": {}}
 """
 #: A stub for the module deployed_checkout, which reports no earlier deployment.
 NO_CHECKOUT = """

@@ -155,7 +155,7 @@ def _runbook(name: str, rest: list[str]) -> None:
 
 
 def _names(folder: str) -> list[str]:
-    return sorted(path.stem for path in (paths.ROOT / folder).glob("*.yml"))
+    return sorted(path.stem for path in (paths.ROOT / folder).glob("[!_]*.yml"))
 
 
 def _listed(folder: str) -> str:

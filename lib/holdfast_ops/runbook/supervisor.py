@@ -10,11 +10,9 @@ import atexit
 import contextlib
 import datetime
 import functools
-import getpass
 import json
 import os
 import re
-import socket
 import sys
 import time
 from collections.abc import Iterator
@@ -25,11 +23,11 @@ from ansible import context
 from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
-from ansible_patches import require_tested, runbook_gate
+from ansible_patches import passwords, require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
 
 from ..version import commit
-from . import arguments, cleanup, declaration, drill_evidence, heartbeat, locks, operator_key, record, stop, summary
+from . import arguments, cleanup, declaration, drill_evidence, heartbeat, holders, locks, operator_key, record, stop, summary
 from .child import Launcher
 from .console import Console, is_attended
 from .gate import CLOSE, PHASE, PREPARE, RELEASE, SWITCH, Gate, phase_number
@@ -104,10 +102,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if context.CLIARGS.get("start_at_task"):
             raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
-        operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
+        operator = holders.operator()
         self.launcher = Launcher(playbook._loader, passwords={})
         self.console = Console(self._display)
-        runbook_gate.install(self._admit, self._passed, self.launcher.passwords)
+        passwords.copy_into(self.launcher.passwords)
+        runbook_gate.install(self._admit, self._passed)
         self._start_module = functools.partial(cleanup.start_module, self.launcher, self.console.warning)
         given = dict(load_extra_vars(playbook._loader))
         self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}

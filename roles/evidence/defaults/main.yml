@@ -21,3 +21,4 @@ evidence_arguments: []
 evidence_undo: []
 evidence_allows_failover: false
 evidence_pause_seconds: 0
+evidence_deployment_yields: true

@@ -1,14 +1,17 @@
 #!/usr/bin/python
-"""A host's runbook lock, which records the current run and its last heartbeat.
+"""A host's runbook lock or deployment lock, which records the current run and its last heartbeat.
 
 The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
+The other kind of lock in that directory can be named as a `rival`: while another run holds it, this lock is neither taken nor renewed.
 
-The lock pauses automatic failover. A provisional lock does so only until `pause_until`, so that an abandoned run that has changed nothing
-does not leave the service unprotected. Renewing the lock removes that limit.
+The runbook lock pauses automatic failover. A provisional lock does so only until `pause_until`, so that an abandoned run that has
+changed nothing does not leave the service unprotected. Renewing the lock removes that limit.
 
 Returns:
+    file (str): The lock file.
     provisional (bool): Whether the lock has `pause_until`.
-    lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds.
+    lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds. The rival, if that is in the way.
+    rival (dict): The rival lock as it was found, or {}.
     taken (bool): Whether it is this run's.
     taken_over (dict): The lock that was taken over, or {}.
 """
@@ -35,7 +38,9 @@ ARGUMENT_SPEC = {
     "pid": {"type": "int", "default": 0},  # process of this run on the control machine
     "stale_seconds": {"type": "int", "default": 0},  # a lock whose heartbeat is older may be taken over; 0 for never
     "take_over": {"type": "str", "default": ""},  # holder whose lock is to be taken over
-    "over": {"type": "str", "default": ""},  # name of a run known to have ended without freeing its lock
+    "over": {"type": "list", "elements": "str", "default": []},  # runs known to have ended without freeing their lock
+    "rival": {"type": "path"},  # a lock file in the same directory that excludes this one
+    "create_directory": {"type": "bool", "default": True},  # if false, a host without the directory is not locked
     "allows_failover": {"type": "bool", "default": False},  # whether automatic failover stays active meanwhile
     "pause_seconds": {"type": "int", "default": 0},  # take a provisional lock, which pauses automatic failover for this long
 }
@@ -60,7 +65,7 @@ def write(path: Path, lock: dict[str, Any]) -> None:
 
 
 def may_take(held: dict[str, Any], wanted: dict[str, Any]) -> bool:
-    if not held or held["run"] in (wanted["run"], wanted["over"]):
+    if not held or held["run"] in (wanted["run"], *wanted["over"]):
         return True
     stale = 0 < wanted["stale_seconds"] < held.get("age_seconds", 0)
     return bool(stale or held["holder"] == wanted["take_over"])
@@ -75,8 +80,13 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
     path = Path(wanted["path"])
     held, taken_over = read(path), {}
     mine = held.get("run") == wanted["run"]
+    rival = read(Path(wanted["rival"])) if wanted.get("rival") else {}
+    if wanted["state"] in ("taken", "renewed") and not may_take(rival, wanted):
+        return {"lock": rival, "rival": rival, "taken": False, "taken_over": {}, "provisional": False, "changed": False}
     lock = held
-    if wanted["state"] == "taken" and may_take(held, wanted):
+    if wanted["state"] == "taken" and may_take(held, wanted) and (check or path.parent.is_dir()):
+        if rival and rival["holder"] == wanted["take_over"] and not check:
+            Path(wanted["rival"]).unlink()  # if that run is alive after all, it stops at its next renewal
         taken_over = held if held and not mine else {}
         lock = {name: wanted[name] for name in ("holder", "runbook", "run", "pid")}
         lock |= {"since": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "heartbeat": time.time()}
@@ -94,6 +104,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
             path.unlink()
     return {
         "lock": lock,
+        "rival": rival,
         "taken": lock.get("run") == wanted["run"],
         "taken_over": taken_over,
         "provisional": "pause_until" in lock,
@@ -104,7 +115,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     folder = Path(module.params["path"]).parent
-    if module.params["state"] == "taken" and not module.check_mode:
+    if module.params["state"] == "taken" and module.params["create_directory"] and not module.check_mode:
         folder.mkdir(mode=0o755, exist_ok=True)
     with contextlib.ExitStack() as stack:
         if folder.is_dir():
@@ -119,7 +130,7 @@ def main() -> None:
     if module.params["state"] == "renewed" and result["provisional"] and not module.check_mode:
         problem = "An automatic failover began while this run was waiting, so its plan is out of date. Run `sudo holdfast health` here."
         module.fail_json(msg=problem, **result)
-    module.exit_json(**result)
+    module.exit_json(file=module.params["path"], **result)
 
 
 if __name__ == "__main__":

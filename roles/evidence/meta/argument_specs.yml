@@ -140,3 +140,18 @@ argument_specs:
   collect:
     short_description: Download the records of automatic failovers and scheduled restore tests from a host
     options: {}
+  lock_deployment:
+    short_description: Internal. Take the deployment lock for the rest of the playbook
+    options:
+      evidence_deployment_hosts:
+        type: list
+        elements: str
+        required: true
+        description: The hosts to lock, in the same order for every run.
+      evidence_deployment_yields:
+        type: bool
+        default: true
+        description: Whether a runbook's lock stops the deployment.
+  renew_deployment:
+    short_description: Internal. Renew the deployment lock, or fail if it is lost or a runbook has started
+    options: {}

@@ -1,1 +1,2 @@
 evidence_current_run: {from: arguments, description: "The run's name, runbook and operator, and the names of its -e variables (`given`)."}
+evidence_locked_hosts: {from: lock_deployment, description: The hosts on which this run holds the deployment lock.}

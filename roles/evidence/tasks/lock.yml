@@ -2,6 +2,7 @@
 - name: Read the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
+    rival: &rival "{{ omit if __evidence_is_emergency else __evidence_deployment_lock_file }}"
     state: read
     run: "{{ evidence_current_run.name }}"
   register: __evidence_found
@@ -17,6 +18,7 @@
 - name: Acquire the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
+    rival: *rival
     state: taken
     run: "{{ evidence_current_run.name }}"
     runbook: "{{ evidence_current_run.runbook }}"
@@ -26,12 +28,10 @@
     allows_failover: "{{ evidence_allows_failover | bool }}"
     pause_seconds: "{{ evidence_pause_seconds | int }}"
     take_over: "{{ evidence_take_over_lock }}"
-    over: "{{ __evidence_found.lock.run if __evidence_is_my_dead_run else '' }}"
-  vars:
-    # True if the lock belongs to this operator's earlier run of the same runbook, and that run's process on this control machine is gone.
-    __evidence_is_my_dead_run: >-
-      {{ __evidence_found.lock.holder | default('') == evidence_current_run.operator and __evidence_found.lock.runbook == evidence_current_run.runbook
-         and ('/proc/' ~ __evidence_found.lock.pid) is not exists }}
+    # Only the same runbook can resume an interrupted one, whereas a deployment leaves nothing to resume.
+    over: >-
+      {{ __evidence_found.lock | dead_runs(evidence_current_run.operator, evidence_current_run.runbook)
+         + __evidence_found.rival | dead_runs(evidence_current_run.operator) }}
   register: __evidence_lock
   throttle: 1
 
@@ -47,13 +47,8 @@
 - name: Check that this run holds the lock on every host
   ansible.builtin.assert:
     that: __evidence_refusals | length == 0
-    fail_msg: >-
-      Another run holds the lock: {{ __evidence_other.holder }} has been running {{ __evidence_other.runbook }} since {{ __evidence_other.since }}
-      (last heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Ask them first. If that run is dead, add
-      -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; the lock also expires after
-      {{ evidence_lock_stale_seconds }} s without a heartbeat.
+    fail_msg: "{{ __evidence_lock_refusal }}"
     quiet: true
   run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next
   vars:
     __evidence_refusals: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken') | map(attribute='lock') }}"
-    __evidence_other: "{{ __evidence_refusals | first | default({'holder': '', 'runbook': '', 'since': ''}) }}"

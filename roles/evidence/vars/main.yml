@@ -6,6 +6,24 @@ evidence_current_run: "{{ lookup('ansible.builtin.env', 'HOLDFAST_RUN') | defaul
 __evidence_asks: "{{ not evidence_drill | bool or (evidence_current_run.attended and not __evidence_record.fault) }}"
 __evidence_record: "{{ lookup('ansible.builtin.file', evidence_run_directory ~ '/record.json') | from_json }}"
 
+# For a task that sets __evidence_refusals to the locks that are in the way.
+__evidence_other: "{{ __evidence_refusals | first | default({'holder': '', 'runbook': '', 'since': ''}) }}"
+__evidence_lock_refusal: >-
+  Another run holds the lock: {{ __evidence_other.holder }} has been running {{ __evidence_other.runbook }} since
+  {{ __evidence_other.since }} (last heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Ask them first.
+  If that run is dead, add -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; the
+  lock also expires after {{ evidence_lock_stale_seconds }} s without a heartbeat.
+
+# Set by the callback plugin holdfast_lock for a playbook that is not a runbook: its name, playbook, operator and pid.
+__evidence_deployment: "{{ lookup('ansible.builtin.env', 'HOLDFAST_PLAYBOOK_RUN') | default('{}', true) | from_json }}"
+# A file of its own, which the failover agents do not read.
+__evidence_deployment_lock_file: "{{ evidence_lock_file | dirname }}/deployment.lock"
+__evidence_attempts: "{{ __evidence_acquired.results | default([]) | selectattr('lock.run', 'defined') }}"
+# Real failovers and restores ignore the deployment lock.
+__evidence_is_emergency: >-
+  {{ not evidence_drill | bool and evidence_current_run.runbook | default('')
+     in ['dr_failover', 'open_region', 'recover', 'restore_key', 'restore_node', 'restore_region'] }}
+
 __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
 # Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale checkout must not stop them.
 __evidence_deploys: >-

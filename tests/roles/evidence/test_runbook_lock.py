@@ -21,8 +21,8 @@ def lock_module():
         (65, {}, {"stale_seconds": 0}, False),
         (30, {}, {"take_over": "bert@elsewhere"}, True),
         (30, {}, {"take_over": "carl@elsewhere"}, False),
-        (30, {}, {"over": "earlier"}, True),  # the role sets `over` to take over the operator's own dead run
-        (30, {"run": "later"}, {"over": "earlier"}, False),
+        (30, {}, {"over": ["earlier"]}, True),  # the role sets `over` to take over the operator's own dead run
+        (30, {"run": "later"}, {"over": ["earlier"]}, False),
         (30, {"run": "mine"}, {}, True),
     ],
 )
@@ -31,7 +31,7 @@ def test_a_held_lock_is_taken_only_if_stale_owned_or_overridden(tmp_path, age, h
     existing = {"holder": "bert@elsewhere", "runbook": "move", "run": "earlier", "pid": 1, "since": "then", "heartbeat": time.time() - age}
     path.write_text(json.dumps(existing | held))
     request = {"path": str(path), "state": "taken", "run": "mine", "runbook": "move", "holder": OPERATOR, "pid": 2}
-    result = module.act({**request, "stale_seconds": 60, "take_over": "", "over": "", **wanted}, False)
+    result = module.act({**request, "stale_seconds": 60, "take_over": "", "over": [], **wanted}, False)
     assert result["taken"] is taken and result["lock"]["holder"] == (OPERATOR if taken else "bert@elsewhere")
     assert json.loads(path.read_text())["run"] == ("mine" if taken else (existing | held)["run"])
     assert result["taken_over"].get("run") == ("earlier" if taken and not held else None)
@@ -63,7 +63,7 @@ def test_a_damaged_lock_is_refused_and_can_be_taken_over(tmp_path):
         "holder": "anna",
         "pid": 2,
         "stale_seconds": 60,
-        "over": "",
+        "over": [],
     }
     assert not lock_module().act({**request, "take_over": ""}, False)["taken"]
     assert lock_module().act({**request, "take_over": "unknown"}, False)["taken"]
