@@ -1,3 +1,6 @@
+- name: Lock the deployment
+  ansible.builtin.import_playbook: _lock.yml
+
 - name: Record the checkout
   hosts: zones:operations
   gather_facts: false
@@ -6,6 +9,33 @@
   tasks:
     - name: Check and record the checkout
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+
+- name: Compare the change with the running hosts
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Run the checks that site runs in its preflight
+      when: safeguards_is_deployed is undefined
+      block:
+        - name: Validate the firewall's settings
+          ansible.builtin.include_role:
+            name: firewall
+            tasks_from: preflight
+
+        - name: Compare the firewall's rules
+          ansible.builtin.include_role:
+            name: firewall
+            tasks_from: compare
+            rolespec_validate: false
+
+        - name: Compare the service's settings
+          ansible.builtin.include_role:
+            name: safeguards
+            tasks_from: preflight
+            rolespec_validate: false
 
 - name: Create the private CA
   hosts: zones:operations
@@ -26,14 +56,50 @@
       ansible.builtin.include_role: {name: acme, tasks_from: key, apply: {run_once: true, tags: [pki]}}
       when: acme_names | length > 0
 
-- name: Configure the hosts, certificates and Docker
+- name: Configure the OS and prepare the firewall
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  roles:
+    - {role: baseline, tags: [baseline]}
+  post_tasks:
+    - name: Prepare the firewall
+      tags: [firewall]
+      block:
+        - name: Write the rules
+          ansible.builtin.import_role:
+            name: firewall
+            tasks_from: prepare
+            rolespec_validate: false
+
+        - name: Apply them at once on new hosts
+          ansible.builtin.include_role:
+            name: firewall
+            tasks_from: switch
+            rolespec_validate: false
+          when: firewall_outdated and not safeguards_is_deployed
+
+        - name: Check the zones if any has outdated rules
+          ansible.builtin.include_tasks: tasks/order_zones.yml
+          when: ansible_play_hosts | map('extract', hostvars, 'firewall_outdated') is any
+
+- name: Change the firewall on one host at a time
+  hosts: "{{ hostvars.localhost.rollout_first | default([]) + ['zones', 'operations'] }}"
+  gather_facts: false
+  become: true
+  serial: "{{ rollout_hosts_at_once | default(1) }}"
+  tags: [firewall]
+  tasks:
+    - name: Try the new rules
+      ansible.builtin.include_tasks: tasks/switch_firewall.yml
+      when: firewall_outdated and not ansible_check_mode
+
+- name: Configure the certificates, Docker and the audit log
   hosts: zones:operations
   gather_facts: false
   become: true
   vars_files: [vars/reached.yml]
   roles:
-    - {role: baseline, tags: [baseline]}
-    - {role: firewall, tags: [firewall]}
     - {role: network, tags: [firewall]}
     - {role: pki, tags: [pki]}
     - {role: docker_engine, tags: [docker_engine]}

@@ -170,6 +170,16 @@
       run_once: true
     - name: Run preflight checks for firewall
       ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
+    - name: Compare the service's settings with the deployed ones
+      ansible.builtin.import_role:
+        name: safeguards
+        tasks_from: preflight
+        rolespec_validate: false
+    - name: Compare the firewall's rules with the deployed ones
+      ansible.builtin.import_role:
+        name: firewall
+        tasks_from: compare
+        rolespec_validate: false
     - name: Run preflight checks for network
       ansible.builtin.import_role: {name: network, tasks_from: preflight}
     - name: Run preflight checks for docker_engine

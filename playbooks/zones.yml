@@ -1,4 +1,7 @@
 # Deploys one zone at a time, so that a bad change stops at the first, or all at once if no host has ever served. Override with -e rollout_hosts_at_once=N.
+- name: Lock the deployment
+  ansible.builtin.import_playbook: _lock.yml
+
 - name: Detect the active region
   hosts: zones
   gather_facts: false
@@ -59,6 +62,23 @@
         - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
         - ansible_play_hosts | map('extract', hostvars, 'redis_node_unused') is all
 
+- name: Check the zones before the change
+  hosts: zones
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Compare the service's settings with the deployed ones
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: preflight
+        rolespec_validate: false
+      when: safeguards_is_deployed is undefined
+
+    - name: Check and order the zones
+      ansible.builtin.import_tasks: tasks/order_zones.yml
+
 # Keep this play after the checks above. Otherwise empty hosts that fail them, and are then recovered from backups, would get a new deployment's data format.
 - name: Detect the data format
   hosts: zones
@@ -103,15 +123,33 @@
           when: app_joined_nodes | length > 0
 
 - name: Deploy the Redis nodes
-  hosts: zones
+  hosts: &in_order "{{ hostvars.localhost.rollout_first | default([]) + ['zones'] }}"
   gather_facts: false
   become: true
   # Deploy in parallel only if every host reports that it is unused. One that is unreachable or excluded by --limit may be serving.
   serial: &at_once >-
     {{ rollout_hosts_at_once | default('100%' if hostvars is defined and groups.zones | map('extract', hostvars)
                                                  | map(attribute='redis_node_unused', default=false) is all else 1) }}
+  vars:
+    safeguards_step: nodes
+  pre_tasks:
+    - name: Begin the step
+      ansible.builtin.import_role:
+        name: safeguards
+        tasks_from: begin
+        rolespec_validate: false
+      when: not ansible_check_mode
+      tags: [redis_node]
   roles:
     - {role: redis_node, tags: [redis_node]}
+  post_tasks:
+    - name: Check the zone before the next one changes
+      ansible.builtin.import_role:
+        name: safeguards
+        tasks_from: end
+        rolespec_validate: false
+      when: not ansible_check_mode
+      tags: [redis_node]
 
 - name: Deploy the witness
   hosts: operations
@@ -140,13 +178,31 @@
       when: redis_node_roles.values() | unique == ['primary']
 
 - name: Deploy the app instances and edges
-  hosts: zones
+  hosts: *in_order
   gather_facts: false
   become: true
   serial: *at_once
+  vars:
+    safeguards_step: service
+  pre_tasks:
+    - name: Begin the step
+      ansible.builtin.import_role:
+        name: safeguards
+        tasks_from: begin
+        rolespec_validate: false
+      when: not ansible_check_mode
+      tags: [app, edge]
   roles:
     - {role: app, tags: [app]}
     - {role: edge, tags: [edge]}
+  post_tasks:
+    - name: Check the zone before the next one changes
+      ansible.builtin.import_role:
+        name: safeguards
+        tasks_from: end
+        rolespec_validate: false
+      when: not ansible_check_mode
+      tags: [app, edge]
 
 - name: Record the deployed version
   hosts: zones

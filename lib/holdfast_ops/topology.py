@@ -306,7 +306,7 @@ class Topology:
         for name in self._members("zones", "operations"):
             host = self.hostvars[name]
             ssh = {"name": "ssh", "ports": [host["firewall_ssh_port"]], "from": host["firewall_admin_networks"]}
-            for opening in [ssh, *host["firewall_openings"], *host["firewall_builtin_openings"]]:
+            for opening in [ssh, *host["firewall_openings"], *host["firewall_builtin_openings"], *host["firewall_extra_openings"]]:
                 sources = [source for source in dict.fromkeys(opening["from"]) if source not in ("containers", self._private(name))]
                 if sources:
                     allowed = "0.0.0.0/0" if "any" in sources else ",".join(sources)

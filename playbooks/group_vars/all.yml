@@ -34,6 +34,8 @@ operations_repository: >-
   rest:https://{{ lookup('topology', 'address', name=groups.operations | first, sources=[inventory_hostname]) }}:{{ backup_server_port | int }}/
 backup_repository: "{{ operations_repository }}"
 drills_allowed: false
+# Overrides refusals of a harmful change; pass it with -e. See docs/changes.md.
+accept_changes: ""
 
 # Each operator's own directory for this inventory: logs, copies of the run records, and tokens to hand out.
 # The default is for inventories that name none; playbooks/secrets.yml refuses a directory that belongs to another inventory.
@@ -157,7 +159,12 @@ evidence_allows_failover: "{{ failover_by_itself }}"
 evidence_pause_seconds: "{{ 300 if witness_wanted | bool else 0 }}"
 
 # A host's open ports, certificates and services are the union over its groups. Each group's file in this directory defines its share.
-firewall_openings: >-
+firewall_openings: "{{ service_openings }}"
+firewall_extra_openings: []
+# Port 53 is included so that removing the last name server is refused.
+firewall_service_ports: >-
+  {{ service_openings | map(attribute='ports') | flatten + ([] if groups.name_servers | default([]) else [53]) }}
+service_openings: >-
   {{ (zone_openings if 'zones' in group_names else []) + (registry_openings if 'operations' in group_names else [])
      + (load_balancer_openings if 'zones' in group_names and load_balancer_networks else [])
      + monitor_openings + monitoring_openings | default([]) + name_server_openings | default([])
@@ -307,7 +314,7 @@ verify_public_address: "{{ public_address if public_address != address else veri
 verify_source_address: >-
   {{ lookup('topology', 'address', name=verify_from, sources=[inventory_hostname])
      if lookup('topology', 'apart', names=[inventory_hostname, verify_from]) else '' }}
-verify_openings: "{{ firewall_openings | default([]) }}"
+verify_openings: "{{ firewall_openings | default([]) + firewall_extra_openings }}"
 verify_builtin_openings: "{{ firewall_builtin_openings }}"
 verify_admin_networks: "{{ firewall_admin_networks }}"
 verify_ssh_port: "{{ firewall_ssh_port | int }}"

@@ -64,6 +64,14 @@ pki_public_names: "{{ acme_names }}"
 edge_proxy_networks: "{{ load_balancer_networks }}"
 edge_direct_addresses: "{{ host_addresses if edge_proxy_networks else [] }}"
 
+safeguards_zone:
+  nodes: "{{ redis_node_nodes }}"
+  edge_address: "{{ address }}"
+  edge_ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"]
+  certificate_names: "{{ pki_subject_alternative_names }}"
+  has_standby: "{{ region_other != '' }}"
+  has_witness: "{{ app_witness != '' }}"
+
 data_format_hosts: "{{ groups.zones }}"
 data_format_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 

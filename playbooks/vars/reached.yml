@@ -9,7 +9,9 @@ docker_engine_reached:
   - name: firewall_admin_networks
     networks: "{{ firewall_admin_networks }}"
   - name: firewall_openings
-    networks: "{{ firewall_openings | default([]) | map(attribute='from') | flatten | difference(['any', 'containers']) | unique }}"
+    networks: >-
+      {{ (firewall_openings | default([]) + firewall_extra_openings) | map(attribute='from') | flatten
+         | difference(['any', 'containers']) | unique }}
   - name: dns_failover_name_servers
     networks: "{{ reached_name_servers | map(attribute='address', default='') | unique }}"
   - name: baseline_ntp_servers

@@ -12,7 +12,7 @@ from runs import ROOT
 
 
 class Zones:
-    """The first play of playbooks/zones.yml. East is the initial region; host `old` may report that west is active now."""
+    """How playbooks/zones.yml detects the active region. East is the initial region; host `old` may report that west is active now."""
 
     def __init__(self, place):
         self.place = place
@@ -20,7 +20,7 @@ class Zones:
         (role / "tasks").mkdir(parents=True)
         facts = {"redis_node_active_regions": "{{ serving }}", "redis_node_new_nodes": "{{ new_nodes }}"}
         (role / "tasks/observe.yml").write_text(json.dumps([{"name": "Stand in", "ansible.builtin.set_fact": facts}]))
-        self.play = yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())[0]
+        self.play = yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())[1]
         shown = "ACTIVE {{ inventory_hostname }} {{ region_active | default('as at first') }}"
         self.play["tasks"].append({"name": "Show it", "ansible.builtin.debug": {"msg": shown}})
         self.play["vars"] = {"region_active_at_first": "east"}

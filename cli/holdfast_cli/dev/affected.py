@@ -42,6 +42,7 @@ AREAS = {
     f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness": "upgrade_armed",
     "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
+    f"{LIB}/changes roles/safeguards roles/firewall playbooks/tasks playbooks/hosts.yml playbooks/zones.yml *_lock.*": "mistakes",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
     + " molecule/shared molecule/tests/roles .config/molecule *role_host.py": "roles",
     f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",

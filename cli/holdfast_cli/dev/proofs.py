@@ -78,6 +78,7 @@ GROUPS = {
         long("molecule/tests/zone_loss"),
         [*LAB, "drill", "--zone", "b"],
     ),
+    "mistakes": with_witness("wrong inventory values under load; competing and killed deployments", proof("mistakes")),
     "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
     "aborted_drills": with_witness("region drills that are refused, fail, are interrupted or die", [*proof("aborted_drills"), "-x"]),
     "distance": with_witness(

@@ -82,11 +82,9 @@ def change_the_rules_under_load(lab) -> list[str]:
     for client in clients:
         client.start()
     more = [{"name": "more", "ports": [8999], "from": ["192.0.2.0/24"]}]
-    zones = [h["address"] for h in lab.hosts.values() if h["region"] == "east"]
-    base = [{"name": "edge", "ports": [5001, 5002], "from": ["any"]}, {"name": "node", "ports": [6379], "from": [*zones, "containers"]}]
     try:
         # With hosts, clients and the control machine on two cores, an SSH connection can take over ten seconds.
-        succeeded(play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_openings": base + more}, ANSIBLE_TIMEOUT="60"))
+        succeeded(play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_extra_openings": more}, ANSIBLE_TIMEOUT="60"))
         assert all("8999" in table(lab, name) for name in lab.serving)
     finally:
         back = play(HOSTS, "--tags", "firewall", "--limit", "zones", ANSIBLE_TIMEOUT="60")

@@ -1,5 +1,7 @@
 firewall_openings: []
 firewall_builtin_openings: []
+firewall_extra_openings: []
+firewall_service_ports: []
 firewall_revert_seconds: 120
 firewall_redirects: []
 firewall_link_peers: []

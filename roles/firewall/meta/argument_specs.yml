@@ -17,12 +17,25 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Everything else that may reach the host. What is not listed is dropped, published container ports included.
-        options:
+        description: >-
+          Everything else that may reach the host, published container ports included. Setting it replaces Holdfast's
+          own list; to add a port, use firewall_extra_openings.
+        options: &opening
           name: {type: str, required: true, description: What the opening is for; shown in the rules and in reports.}
           ports: {type: list, elements: int, required: true, description: "Ports, 1 to 65535."}
           protocol: {type: str, default: tcp, choices: [tcp, udp], description: Transport protocol.}
           from: {type: list, elements: str, required: true, description: "Networks (CIDR or address); `any`; `containers` for this host's own containers."}
+      firewall_extra_openings:
+        type: list
+        elements: dict
+        default: []
+        description: Your own openings, in addition to Holdfast's.
+        options: *opening
+      firewall_service_ports:
+        type: list
+        elements: int
+        default: []
+        description: The ports that `compare` refuses to close while a program listens on them.
       firewall_builtin_openings:
         type: list
         elements: dict
@@ -56,4 +69,22 @@ argument_specs:
   rejoin: *main
   persist:
     short_description: Remove the time limit of an isolation, or fail if it has already ended
+    options: {}
+  compare:
+    short_description: Internal. Refuse rules that would cut off clients, services or other software
+    options: {}
+  prepare:
+    short_description: Internal. Write the rules without loading them
+    options: {}
+  load:
+    short_description: Internal. Load the prepared rules, with a rollback timer
+    options: {}
+  confirm:
+    short_description: Internal. Keep the loaded rules
+    options: {}
+  switch:
+    short_description: Internal. Load the prepared rules, and keep them if SSH still works
+    options: {}
+  revert:
+    short_description: Internal. Roll back unconfirmed rules now
     options: {}

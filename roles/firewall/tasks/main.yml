@@ -2,12 +2,9 @@
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Install nftables
-  ansible.builtin.import_tasks: install.yml
-
-- name: Write the rules
-  ansible.builtin.import_tasks: configure.yml
+- name: Prepare the rules
+  ansible.builtin.import_tasks: prepare.yml
 
 - name: Apply the rules with automatic rollback
   ansible.builtin.include_tasks: switch.yml
-  when: __firewall_hash not in __firewall_loaded.stdout | default('')
+  when: firewall_outdated

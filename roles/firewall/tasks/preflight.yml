@@ -8,15 +8,15 @@
   ansible.builtin.assert:
     that: __firewall_wrong_networks | length == 0
     fail_msg: >-
-      {{ __firewall_wrong_networks | map('regex_replace', '^|$', "'") | join(', ') }} in firewall_admin_networks or firewall_openings
-      is not a valid network. Use a form such as 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
+      {{ __firewall_wrong_networks | map('regex_replace', '^|$', "'") | join(', ') }} in firewall_admin_networks, served_networks,
+      firewall_openings or firewall_extra_openings is not a valid network. Use a form such as 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
     quiet: true
 
 - name: Validate the openings
   ansible.builtin.assert:
     that: __firewall_wrong_openings | length == 0
     fail_msg: >-
-      firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has missing or invalid ports, or no source.
+      firewall_extra_openings or firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has missing or invalid ports, or no source.
       Set `ports` to integers from 1 to 65535 and `from` to networks, or remove the opening.
     quiet: true
 

@@ -1,53 +1,7 @@
-# Keeps the new rules only if the control machine can open a new connection. Otherwise a timer on the host rolls them back.
-- name: Save the current rules for rollback
-  ansible.builtin.shell:
-    cmd: |
-      umask 077
-      { echo 'table inet holdfast'; echo 'delete table inet holdfast'; nft list table inet holdfast 2>/dev/null || true; } > /etc/holdfast/firewall/previous.nft
-      nft --check --file /etc/holdfast/firewall/previous.nft
-    executable: /bin/sh
-  changed_when: true
+- name: Load the rules and check SSH
+  ansible.builtin.import_tasks: load.yml
   when: not ansible_check_mode
 
-- name: Start the rollback timer
-  ansible.builtin.command:
-    cmd: >-
-      systemd-run --unit=holdfast-firewall-revert --on-active={{ firewall_revert_seconds | int }}s --timer-property=AccuracySec=1s
-      nft --file /etc/holdfast/firewall/previous.nft
-  changed_when: true
-  when: not ansible_check_mode
-
-- name: Load the new rules
-  ansible.builtin.command: nft --file /etc/holdfast/firewall/candidate.nft
-  changed_when: true
-  when: not ansible_check_mode
-
-- name: Open a new SSH connection
-  ansible.builtin.include_role: {name: network, tasks_from: ssh, rolespec_validate: false}
-  vars: {network_ssh_hosts: ["{{ inventory_hostname }}"], network_ssh_timeout_seconds: 15}
-  when: not ansible_check_mode
-
-- name: Verify that a new connection from the control machine gets through
-  ansible.builtin.assert:
-    that: inventory_hostname in network_ssh_probe.answering
-    fail_msg: >-
-      The new rules block SSH to {{ inventory_hostname }} and will be rolled back within {{ firewall_revert_seconds }} seconds.
-      Add the network of the control machine, or of its jump host, to firewall_admin_networks, wait for the rollback, and rerun this command.
-    quiet: true
-  when: not ansible_check_mode
-
-- name: Stop the rollback timer
-  ansible.builtin.systemd_service:
-    name: holdfast-firewall-revert.timer
-    state: stopped
-  when: not ansible_check_mode
-
-- name: Save the rules for the next boot
-  ansible.builtin.copy:
-    src: /etc/holdfast/firewall/candidate.nft
-    remote_src: true
-    dest: /etc/holdfast/firewall/rules.nft
-    owner: root
-    group: root
-    mode: "0600"
+- name: Keep the rules
+  ansible.builtin.import_tasks: confirm.yml
   when: not ansible_check_mode

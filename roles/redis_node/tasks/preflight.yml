@@ -105,3 +105,6 @@
   loop: "{{ __redis_node_listeners.results }}"
   loop_control:
     label: "{{ item.item.name }}"
+
+- name: Compare the limits with the running nodes
+  ansible.builtin.import_tasks: compare.yml

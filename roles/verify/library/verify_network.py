@@ -95,7 +95,8 @@ def listed(ports: list[int]) -> str:
 
 def exposure(given: dict[str, Any]) -> tuple[bool, str]:
     own, address = given.get("source") or own_address(given["address"]), given["address"]
-    declared = {int(port) for opening in given["openings"] if admits(opening["from"], own) for port in opening["ports"]}
+    openings = [opening for opening in given["openings"] if opening.get("protocol", "tcp") == "tcp"]
+    declared = {int(port) for opening in openings if admits(opening["from"], own) for port in opening["ports"]}
     if admits(given["admin_networks"], own):
         declared.add(given["ssh_port"])
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

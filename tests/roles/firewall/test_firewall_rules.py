@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from own_host import OwnHost
-from programs import succeeded
+from programs import succeeded, write_program
 from role_rendering import render
 
 VARIABLES = {
@@ -13,6 +13,7 @@ VARIABLES = {
     "firewall_admin_networks": ["192.0.2.0/24"],
     "firewall_openings": [],
     "firewall_builtin_openings": [],
+    "firewall_extra_openings": [],
     "firewall_isolation_seconds": 0,
     "ansible_managed": "a test",
 }
@@ -132,3 +133,27 @@ def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persist
     succeeded(host.play("firewall", "persist", **VARIABLES))
     assert "expires" not in succeeded(host.run("nft", "list", "table", "inet", "holdfast_isolation")).stdout
     assert persistent.exists() and reached(5001, 22) == ["no", "yes"]
+
+
+@pytest.mark.parametrize("recorded", [True, pytest.param(False, marks=pytest.mark.long)], ids=["recorded", "older rules"])
+def test_rules_that_would_lock_out_a_recent_client_are_refused(neighbours, recorded):
+    host, other = neighbours
+    for number, machine in enumerate(neighbours, 1):
+        succeeded(machine.run("ip", "address", "add", f"192.0.2.{number}/24", "dev", "up0"))
+    edge = {"name": "edge", "ports": [5001], "from": ["any"]}
+    deployed = rules("rules", firewall_openings=[edge])
+    (saved := host.etc / "holdfast/firewall/rules.nft").parent.mkdir(parents=True, exist_ok=True)
+    saved.write_text(deployed if recorded else deployed.partition("table inet holdfast_clients")[0])
+    succeeded(host.run("nft", "--file", saved))
+    serve = "import socket; s = socket.create_server(('', 5001)); print(flush=True); s.accept()"
+    server = host.start("timeout", "60", "python3", "-c", serve)
+    server.stdout.readline()
+    succeeded(other.run("bash", "-c", "cat < /dev/tcp/192.0.2.1/5001"))
+    server.communicate()
+    succeeded(host.run("nft", "--file", saved))  # reloading the rules keeps the record
+    ports = {f"{port}/tcp": [{"HostPort": port}] for port in (5001, 5002)}
+    inspected = json.dumps([{"Name": "/edge", "HostConfig": {"PortBindings": ports}}])
+    write_program(host.place / "docker", f"#!/bin/sh\necho '{inspected}'\n")
+    succeeded(host.run("mount", "--bind", host.place, "/usr/local/sbin"))
+    done = host.play("firewall", "compare", **VARIABLES | {"firewall_openings": [edge | {"from": ["198.51.100.0/24"]}]})
+    assert done.returncode == 2 and "192.0.2.2" in done.stdout and "accept_changes=clients" in done.stdout, done.stdout

@@ -42,6 +42,14 @@ def test_the_compose_file_keeps_the_limits_that_the_container_was_created_with(t
             assert (limits["cpus"], limits["memory"]) == wanted
 
 
+def test_a_node_that_is_recreated_anyway_gets_the_current_limits(tmp_path):
+    (tmp_path / "compose.yaml").write_text(EXISTING_COMPOSE + EXISTING_COMPOSE.partition("services:")[2].replace("g1", "g2"))
+    tasks = role_task(tmp_path, "redis_node.yaml.j2", __redis_node_starting=["db_g1"])
+    succeeded(run(tmp_path, tasks, {"a": {"db_g1": 1, "db_g2": 2}}, **VARIABLES | {"__redis_node_hash": "x"}))
+    services = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"].values()
+    assert [one["deploy"]["resources"]["limits"]["memory"] for one in services] == [f"{2_000_000_000 + MIB}b", "123456789b"]
+
+
 def test_new_limits_are_applied_to_a_running_node_idempotently(tmp_path):
     tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/limits.yml").read_text())
     with running_node(tmp_path / "data", "--maxmemory", "1000000") as client:

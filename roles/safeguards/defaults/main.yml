@@ -1,0 +1,2 @@
+safeguards_zone: {}
+safeguards_wait_seconds: 60
