@@ -9,7 +9,7 @@ import ssl
 import time
 import urllib.parse
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -32,9 +32,10 @@ class Edge:
     region: str
     address: str
     name: str = ""
+    ports: dict[str, int] = field(default_factory=PORTS.copy, hash=False)
 
     def url(self, mode: str) -> str:
-        return f"https://{self.address}:{PORTS[mode]}"
+        return f"https://{self.address}:{self.ports[mode]}"
 
 
 @dataclass(frozen=True)
@@ -66,7 +67,7 @@ def ask(
 ) -> tuple[int, dict[str, object]]:
     """Send one request, and return (status, JSON body). Raises OSError if there is no valid response."""
     context = ssl.create_default_context(cafile=str(client.ca_file))
-    connection = http.client.HTTPConnection(edge.address, PORTS[mode], timeout=5)
+    connection = http.client.HTTPConnection(edge.address, edge.ports[mode], timeout=5)
     headers = {"Authorization": f"Bearer {client.token_files[role].read_text().strip()}", "Content-Type": "text/plain"}
     try:
         connection.connect()
@@ -121,7 +122,7 @@ def any_reachable(edges: Sequence[Edge]) -> bool:
 def reachable(edge: Edge) -> bool:
     """Whether packets reach the edge's host. Behind a firewall or in a private network, no response does not mean that it is down."""
     try:
-        socket.create_connection((edge.address, PORTS["cp"]), timeout=3).close()
+        socket.create_connection((edge.address, edge.ports["cp"]), timeout=3).close()
     except ConnectionRefusedError:
         return True
     except OSError:

@@ -253,6 +253,10 @@ class Topology:
     def node_endpoints(self, nodes: Sequence[Variables]) -> list[Record]:
         return [{"name": "redis_node", "address": node["address"], "port": node["port"]} for node in nodes]
 
+    def edge_port(self, mode: str) -> int:
+        """The edges' port for `cp` or `ap`. An inventory may set it for the zones alone, but other hosts need it too."""
+        return int(self.hostvars[self.groups["zones"][0]][f"edge_{mode}_port"])
+
     def edge_urls(self, edges: Sequence[Variables], **ports: int) -> list[Record]:
         return [
             {"zone": str(edge["zone"])} | {mode: f"https://{edge['address']}:{port}" for mode, port in ports.items()}

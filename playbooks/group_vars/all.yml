@@ -22,6 +22,10 @@ load_balancer_addresses: []
 load_balancer_drain_seconds: "{{ 90 if load_balancer_names or load_balancer_networks or load_balancer_addresses else 0 }}"
 # Without a domain there are no DNS records, and clients use the edges' addresses.
 public_domain: ""
+# The zones' edge_cp_port and edge_ap_port, for use on any host.
+client_ports:
+  cp: "{{ lookup('topology', 'edge_port', mode='cp') }}"
+  ap: "{{ lookup('topology', 'edge_port', mode='ap') }}"
 firewall_ssh_port: 22
 extra_ca_certificates: ""
 baseline_keeps_time: true
@@ -226,6 +230,8 @@ monitoring_files_directory: >-
 monitoring_monitors: "{{ exporters_monitors }}"
 monitoring_host_port: "{{ exporters_host_port | int }}"
 monitoring_containers_port: "{{ exporters_containers_port | int }}"
+monitoring_edge_cp_port: "{{ client_ports.cp }}"
+monitoring_edge_ap_port: "{{ client_ports.ap }}"
 monitoring_domain: "{{ public_domain or 'localhost' }}"  # used only to probe name servers
 monitoring_playbook_command: "{{ playbook_command }}"
 monitoring_data_directories: >-
@@ -252,12 +258,13 @@ monitoring_keeps_time: "{{ lookup('ansible.builtin.vars', 'baseline_keeps_time',
 # The drill client runs on the control machine and connects like any other client: through DNS, if there is a domain.
 drill_directory: "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('none') }}"
 drill_urls:
-  cp: "https://{{ 'cp.' ~ public_domain if public_domain else asked_edge }}:5001"
-  ap: "https://{{ 'ap.' ~ public_domain if public_domain else asked_edge }}:5002"
+  cp: "https://{{ 'cp.' ~ public_domain if public_domain else asked_edge }}:{{ client_ports.cp }}"
+  ap: "https://{{ 'ap.' ~ public_domain if public_domain else asked_edge }}:{{ client_ports.ap }}"
 # The edge that the drill client uses if there is no domain: the first edge of the runbook's target region, or else of the initially active region.
 asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
 public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
 drill_edge_addresses: "{{ (public_edges | default({})).values() | flatten | map(attribute='address') | list }}"
+drill_edge_port: "{{ client_ports.cp }}"
 drill_ca_file: "{{ lookup('secret_file', kept_directory ~ '/trusted.pem', secret=acme_trusted_cas) if acme_names else pki_ca_file }}"
 # The monitors that drills contact, to silence alerts and to record which ones fired.
 monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, key='name') if monitors_there else [] }}"
@@ -299,7 +306,9 @@ rotation_variables:
   - registry_password
 rotation_ca_file: "{{ pki_ca_file }}"
 rotation_nodes: "{{ redis_node_nodes | default([]) | map(attribute='name') | list }}"
-rotation_urls: "{{ ['https://' ~ public_address ~ ':5001', 'https://' ~ public_address ~ ':5002'] if inventory_hostname in groups.zones else [] }}"
+rotation_urls: >-
+  {{ ['https://' ~ public_address ~ ':' ~ edge_cp_port | int, 'https://' ~ public_address ~ ':' ~ edge_ap_port | int]
+     if inventory_hostname in groups.zones else [] }}
 rotation_registry_address: "{{ registry_address if inventory_hostname in groups.operations else '' }}"
 rotation_registry_username: "{{ registry_username }}"
 rotation_roles: >-

@@ -20,7 +20,7 @@ backup_certificates:
 
 # The TLS endpoints that runbooks/rotate_certificates.yml checks.
 operations_endpoints:
-  - {name: registry, address: "{{ address }}", port: 5000}
+  - {name: registry, address: "{{ address }}", port: "{{ registry_port | int }}"}
 backup_endpoints:
   - {name: backup, address: "{{ address }}", port: "{{ backup_server_port | int }}"}
 

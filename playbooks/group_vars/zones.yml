@@ -7,8 +7,8 @@ peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | 
 firewall_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
 # Where this region's unreplicated writes are replayed: an edge of the other region, which is active by then. The URLs bypass DNS.
 drill_replay_urls:
-  cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5001"
-  ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5002"
+  cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_cp_port | int }}"
+  ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_ap_port | int }}"
 
 redis_node_image: "{{ images_locked.redis_node | default('') }}"
 redis_node_nodes: "{{ regions[region].nodes | selectattr('host', 'eq', inventory_hostname) }}"
@@ -50,7 +50,7 @@ redis_node_has_agent: "{{ region_other != '' }}"
 app_monitors: "{{ monitoring_readers }}"
 app_playbook_command: "{{ playbook_command }}"
 
-# Must be the same in all zones of a region, because edges forward to each other on these ports.
+# Must be the same in all zones: edges forward to each other on these ports, and clients keep them after a failover.
 edge_cp_port: 5001
 edge_ap_port: 5002
 edge_image: "{{ images_locked.edge | default('') }}"
@@ -118,7 +118,9 @@ restore_region_nodes: "{{ regions[region].nodes }}"
 upkeep_region: "{{ region }}"
 upkeep_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 upkeep_zone: "{{ zone }}"
-upkeep_urls: "{{ ['https://' ~ address ~ ':5001', 'https://' ~ address ~ ':5002'] if public_address != address else rotation_urls }}"
+upkeep_urls: >-
+  {{ ['https://' ~ address ~ ':' ~ edge_cp_port | int, 'https://' ~ address ~ ':' ~ edge_ap_port | int]
+     if public_address != address else rotation_urls }}
 # How long clients take to leave a drained zone: DNS notices within three seconds, and cached answers last for another TTL.
 upkeep_names_seconds: >-
   {{ [7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0, load_balancer_drain_seconds | int] | max }}
@@ -154,6 +156,6 @@ pki_subject_alternative_names: >-
 
 # The TLS endpoints that runbooks/rotate_certificates.yml checks.
 pki_edge_endpoints:
-  - {name: edge, address: "{{ address }}", port: 5001}
-  - {name: edge, address: "{{ address }}", port: 5002}
+  - {name: edge, address: "{{ address }}", port: "{{ edge_cp_port | int }}"}
+  - {name: edge, address: "{{ address }}", port: "{{ edge_ap_port | int }}"}
 pki_node_endpoints: "{{ lookup('topology', 'node_endpoints', nodes=redis_node_nodes) }}"

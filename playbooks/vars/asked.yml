@@ -8,6 +8,7 @@ asked:
   bound: "{{ dict(groups.zones | zip(groups.zones | map('extract', hostvars, 'redis_node_bind_address'))) }}"
   regions: "{{ asked_any.regions }}"
   edges: "{{ asked_any.public_edges }}"
+  ports: "{{ client_ports }}"
   active_at_first: "{{ asked_any.region_active_at_first }}"
   # Test the role variable, not its vault_ source: an inventory may get its secrets from elsewhere.
   has_secrets: "{{ asked_any.app_secret_key is defined }}"

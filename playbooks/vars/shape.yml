@@ -5,7 +5,8 @@ shape_endpoints: >-
 shape_layout: >-
   {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool,
             witness=witness_host if witness_wanted | bool else '')
-     + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']
+     + ['', 'Clients connect to ' ~ shape_endpoints | join(', ')
+            ~ ' on ports ' ~ client_ports.cp ~ ' (CP) and ' ~ client_ports.ap ~ ' (AP).']
      + lookup('topology', 'risks', regions=regions, active=region_active_at_first, backup_minutes=shape_backup_minutes,
               backup_risk=lookup('recovery_kit', 'site').risk, stretched=zone_round_trip_ms | int > 0) }}
 shape_summary: >-

@@ -93,8 +93,9 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
         return None
     fields["problems"] = [*host_checks.check_regions(fields.pop("regions")), *host_checks.check_addresses(fields.pop("bound"))]
     fields["needs"] = {name: host_checks.Requirements(**one) for name, one in fields["needs"].items()}
+    ports = fields.pop("ports")
     edges = [
-        Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""))
+        Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""), ports)
         for region, region_edges in fields.pop("edges").items()
         for edge in region_edges
     ]

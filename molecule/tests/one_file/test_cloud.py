@@ -17,7 +17,6 @@ import pytest
 import yaml
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from cloud import NETWORKS, Cloud
-from conftest import PORTS
 from holdfast_cli.lab import hosts
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
@@ -25,6 +24,8 @@ from measured import hosts_first
 from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
 from regions import health, until
 
+#: Not the defaults, so that the name servers, monitors, drills and runbooks must follow the inventory.
+PORTS = {"cp": 443, "ap": 8443}
 PLACES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
 EAST = ["lab-a1", "lab-b1", "lab-c1"]
 #: The routers double as a load balancer, jump hosts and a second client.
@@ -36,7 +37,7 @@ defaults
     timeout client 30s
     timeout server 30s
 listen cp
-    bind {address}:5001
+    bind {address}:{port}
     option httpchk GET /health
     default-server send-proxy-v2 check check-send-proxy check-ssl verify required ca-file {ca} rise 1
 {servers}
@@ -119,6 +120,7 @@ def test_init_accepts_hosts_behind_nat(user):
     given += ["--between-regions=public", "--user=admin", f"--key={paths.SSH_KEY}", f"--admins={user.address},{cloud.gateway}"]
     user.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
     user.set_container_variables()
+    user.set_variables("ports", edge_cp_port=PORTS["cp"], edge_ap_port=PORTS["ap"])
     balancer = {"load_balancer_names": [cloud.public[BALANCER]], "load_balancer_networks": [cloud.subnet]}
     user.set_variables("network", drills_allowed=True, app_rate_limits="100 per hour", app_audit_pseudonymise=False, **balancer)
 
@@ -161,8 +163,8 @@ def test_both_name_servers_see_every_edge_of_the_active_region(user):
 
 def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path):
     cloud, client = user.cloud, user.client()
-    servers = "\n".join(f"    server {name} {cloud.private[name]}:5001" for name in EAST)
-    (tmp_path / "haproxy.cfg").write_text(HAPROXY.format(address=cloud.public[BALANCER], ca=user.ca_file, servers=servers))
+    servers = "\n".join(f"    server {name} {cloud.private[name]}:{PORTS['cp']}" for name in EAST)
+    (tmp_path / "haproxy.cfg").write_text(HAPROXY.format(address=cloud.public[BALANCER], port=PORTS["cp"], ca=user.ca_file, servers=servers))
     balancer = subprocess.Popen([*cloud.enter(BALANCER), ROOT / ".venv/bin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"])
 
     def all_up() -> bool:
