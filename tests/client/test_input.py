@@ -58,6 +58,8 @@ def test_ambiguous_input_changes_nothing_and_shows_no_secret(service, command, s
 def test_mixing_cp_and_ap_urls_is_refused():
     with pytest.raises(ValueError, match="5002"):
         arguments.parse(["get", "k", "--url", "127.0.0.1:5001,https://127.0.0.1:5002/"])
+    with pytest.raises(ValueError, match="5002"):  # every --url counts
+        arguments.parse(["get", "k", "--url", "127.0.0.1:5001", "--url", "127.0.0.1:5002"])
 
 
 @pytest.mark.parametrize("typed", ["--ttl 60 hello", "-- -", "-- --", "-- -x", "-5", "@nobody"])

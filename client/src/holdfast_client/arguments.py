@@ -32,6 +32,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         raise ValueError(f"{cause}. Quote text with spaces, and put -- before a leading dash. See: holdfast-client {given.command} --help")
     if not 0 < given.timeout < float("inf"):
         raise ValueError("--timeout must be a positive number of seconds")
+    given.url = ",".join(given.url) if given.url else os.environ.get("HOLDFAST_URL")
     if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
         raise ValueError("--url mixes CP (port 5001) and AP (port 5002), which have separate keys. Give the edges of one mode")
     if given.command in ("export", "import"):
@@ -112,7 +113,7 @@ def _parser() -> argparse.ArgumentParser:
         one.add_argument("--prefix", action="append", default=[], help="only the keys that start with this; not a pattern")
     for one in commands.choices.values():
         group, setting = one.add_argument_group("connection"), os.environ.get
-        group.add_argument("--url", default=setting("HOLDFAST_URL"), help="edges, separated by commas; default: HOLDFAST_URL")
+        group.add_argument("--url", action="append", help="edges, repeated or separated by commas; default: HOLDFAST_URL")
         group.add_argument("--token-file", metavar="FILE", help="default: the token in HOLDFAST_TOKEN")
         group.add_argument("--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE")
         group.add_argument(
