@@ -19,6 +19,17 @@ lines=$(LC_ALL=C tr -d '\r' < .env | LC_ALL=C sed -e "1s/^$mark//" -e 's/^[[:bla
   -e 't quoted' -e ': quoted' -e 's/=\(["'\'']\)\(.*\)\1[[:blank:]]*\(#.*\)\{0,1\}$/=\2/' -e t \
   -e 's/[[:blank:]]\{1,\}#.*$//' -e 's/[[:blank:]]*$//')
 
+# Warn about the names in .env that neither this script nor compose.yaml reads, and those that are set twice.
+names=$(printf '%s\n' "$lines" | sed -n 's/^\([A-Za-z_][A-Za-z0-9_-]*\)[=:].*/\1/p')
+for name in $names; do
+  case $name in SECRET_KEY | REDIS_PASSWORD | READ_TOKEN | WRITE_TOKEN | ADMIN_TOKEN | COMPOSE_*) continue ;; esac
+  grep -qF "\${$name:-" compose.yaml ||
+    echo "WARNING: $name in .env is ignored. compose.yaml lists the settings that you can change here." >&2
+done
+for name in $(printf '%s\n' "$names" | sort | uniq -d); do
+  echo "WARNING: .env sets $name more than once, and only the last counts." >&2
+done
+
 # Print the value of the variable named $1 in .env. Rejects placeholders and short values.
 value() {
   found=$(printf '%s\n' "$lines" | sed -n "s/^$1=//p" | tail -n 1)

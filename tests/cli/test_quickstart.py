@@ -14,7 +14,8 @@ def app(tmp_path):
     root = tmp_path / "My Projects"
     for name in ("bin", "app/compose"):
         shutil.copytree(ROOT / name, root / name)
-    shutil.copy(ROOT / "app/.env.example", root / "app")
+    for name in (".env.example", "compose.yaml"):
+        shutil.copy(ROOT / "app" / name, root / "app")
     write_program(root / "app/docker", '#!/bin/sh\ncase " $* " in *" $FAILING "*) exit 1 ;; esac\n')
     return root / "app"
 
@@ -43,3 +44,11 @@ def test_placeholders_in_the_users_own_file_are_refused(app):
 def test_a_failed_step_prints_a_suggested_fix(app, step):
     done = quickstart(app, step)
     assert done.returncode == 1 and "\nFix: " in done.stderr and not done.stdout
+
+
+def test_a_setting_is_passed_on_or_named(app):
+    assert succeeded(quickstart(app)).stderr == ""
+    with (app / ".env").open("a") as file:
+        file.write("TFSTATE=on\r\nMAX_VALUE_BYTES=2097152\nexport TF_STATE = on\nREGION=east\nLOG_LEVEL=DEBUG\n")
+    named = {word for word in succeeded(quickstart(app)).stderr.split() if word.isupper()}
+    assert named == {"WARNING:", "TF_STATE", "REGION", "LOG_LEVEL"}

@@ -48,6 +48,7 @@ SECRETS = {
 def make_secrets(place: Path, env: bytes) -> dict[str, str]:
     """Run compose/make-secrets.sh on this .env, and return the secrets by file name."""
     shutil.copytree(APP / "compose", place / "compose")
+    shutil.copy(APP / "compose.yaml", place)
     subprocess.run(["chmod", "-R", "go=", place], check=True)  # as a checkout made with umask 077
     (place / ".env").write_bytes(env)
     done = subprocess.run(["sh", place / "compose/make-secrets.sh"], capture_output=True, text=True, check=False)

@@ -1,4 +1,4 @@
-"""Copies the service's settings and routes to the roles app and edge, and to docs/variables.md.
+"""Copies the service's settings and routes to the roles app and edge, to app/compose.yaml and to docs/variables.md.
 
 Run it after editing settings.py, server/routes.py or docs/settings.md: `PYTHONPATH=cli python -m holdfast_cli.dev.declarations`.
 """
@@ -18,6 +18,8 @@ from . import role_variables
 
 PAGE = "docs/settings.md"
 BLOCK = re.compile(r"(BEGIN generated.*\n)(?s:.*?)(?=^.*END generated)", re.M)
+#: Settings that app/compose.yaml sets by hand, or that only the failover agent reads.
+NOT_FROM_ENV_FILE = ("DATA_FORMAT", "TRUSTED_PROXY_COUNT", "FAILOVER_")
 ALLOWLIST = re.compile(r"""("no such path"\}\}' unless ).*""")
 
 
@@ -67,11 +69,13 @@ def generate(root: Path, settings: Collection[Setting], declared: Sequence[route
     lines = {setting.name: environment_line(setting) for setting in settings if setting.variable and setting.versioned}
     # The order is hashed too, so it must not depend on the order of the declarations.
     order = [*ALWAYS_RECORDED, *sorted(lines.keys() - ALWAYS_RECORDED, reverse=True)]
+    from_env_file = sorted(setting.name for setting in settings if not setting.name.startswith(NOT_FROM_ENV_FILE))
     files = {}
     for name, pattern, part in (
         ("roles/app/defaults/main.yml", BLOCK, yaml.safe_dump(defaults, sort_keys=False)),
         ("roles/app/meta/argument_specs.yml", BLOCK, options),
         ("roles/app/templates/app.yaml.j2", BLOCK, "".join(lines[name] for name in order)),
+        ("app/compose.yaml", BLOCK, "".join(f"  {name}: ${{{name}:-}}\n" for name in from_env_file)),
         ("roles/edge/templates/haproxy.cfg.j2", ALLOWLIST, allowlist(declared)),
     ):
         text = (root / name).read_text()
