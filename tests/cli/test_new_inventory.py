@@ -189,3 +189,32 @@ def test_each_receiver_kind_passes_amtool_and_the_option_may_be_omitted(tmp_path
     assert len(receivers) == len(given_secrets.missing_for_alerts(tmp_path / "mine", [])) == bool(kind)
     (tmp_path / "config.yml").write_text(yaml.safe_dump({"route": {"receiver": "other"}, "receivers": [{"name": "other"}, *receivers]}))
     succeeded(run_tool("prometheus-alertmanager", "amtool", "check-config", tmp_path / "config.yml"))
+
+
+PRIVATE = ["a1,10.0.0.11,east,a", "b1,10.0.0.12,east,b", "c1,10.0.0.13,east,c"]
+
+
+@pytest.mark.parametrize(
+    ("typed", "hosts"),
+    [
+        ([*PRIVATE, "", "", "192.0.2.2", ""], [PRIVATE[0], f"{PRIVATE[1]},public=192.0.2.2", PRIVATE[2]]),
+        ([A, B, C.replace(".13", ".12"), "", C, ""], ZONES),
+        ([A, B.replace("east", "ams"), C.replace("east", "par"), "", B, C, ""], ZONES),
+        ([*ZONES, "d1,192.0.2.14,east,d", "", "-nobody", "-d1", ""], ZONES),
+    ],
+    ids=["pasted", "same address", "sites as regions", "one too many"],
+)
+def test_hosts_can_be_pasted_and_corrected(tmp_path, monkeypatch, typed, hosts):
+    answers = iter([*typed, "no"])
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
+    monkeypatch.setattr("builtins.input", lambda _: next(answers))
+    assert init.main(arguments(tmp_path / "mine", []), "init") == 0
+    assert init.main(arguments(tmp_path / "same/mine", hosts), "init") == 0
+    assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
+
+
+def test_a_repeated_option_counts_or_is_named(tmp_path, capsys):
+    assert init.main([*arguments(tmp_path / "mine", ZONES), "--admins=192.0.2.7", "--user=root"], "init") == 0
+    variables = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["vars"]
+    assert variables["firewall_admin_networks"] == ["203.0.113.0/24", "192.0.2.7/32"]
+    assert re.findall(r"--\w+", capsys.readouterr().err) == ["--user"]

@@ -111,3 +111,11 @@ def test_revoke_works_with_a_directory_store(vault):
     vault.write_text(json.dumps(store | {"app_api_tokens": f"{{{{ lookup('ansible.builtin.file', '{listed}') | from_json }}}}"}))
     succeeded(token(vault, "revoke", "legacy"))
     assert "legacy" not in listed.read_text() and len(json.loads(listed.read_text())) == 4
+
+
+@pytest.mark.long
+def test_a_prefix_that_looks_like_a_list_or_a_path_is_named(vault):
+    doubtful = ["billing/,orders/", "/v1/tfstate/infra/", "^shop"]
+    options = [f"--prefix={prefix}" for prefix in (*doubtful, "plain:é/")]
+    output = succeeded(token(vault, "add", "shop", "--role=write", *options)).stderr
+    assert all(repr(prefix) in output for prefix in doubtful) and "plain" not in output

@@ -18,6 +18,9 @@ from holdfast_ops.inventory.decisions import Decisions, Host
 from holdfast_ops.inventory.hosts_file import TOKEN_LIMIT, state_variable, text
 from holdfast_ops.inventory.inventory_files import GIT_FILES
 
+from .options import CommaList, Parser
+from .prompts import HostDialogue, ask
+
 #: (option, parser, prompt)
 QUESTIONS: list[tuple[str, Callable[[str], Any], str]] = [
     ("user", decisions.user, "SSH user (root, or a user with sudo)"),
@@ -33,8 +36,6 @@ EXTERNAL_BACKUPS = (
     decisions.external_backups,
     "Backup location outside the sites (sftp:user@host:/path, s3:https://host/bucket)",
 )
-HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
-PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
 BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
 STRETCHED = "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
@@ -48,6 +49,10 @@ def main(arguments: list[str], name: str) -> int:
     folder = args.folder
     if folder.exists() and any(folder.iterdir()):
         raise Problem(f"{folder} is not empty", "edit its hosts.yml, or choose another directory")
+    unused = [key for key, value in vars(args).items() if value and key not in ("folder", "example", "state_directory")]
+    if args.example and unused:
+        options = ", ".join(f"--{key.replace('_', '-')}" for key in unused)
+        print(f"WARNING: --example ignores {options}. Edit the copy, or leave out --example.", file=sys.stderr)
     try:
         answers = None if args.example else _collect_answers(args)
         folder.mkdir(parents=True, exist_ok=True)
@@ -96,7 +101,7 @@ def _copy_example(folder: Path, state: str) -> None:
 
 def _parser(name: str) -> argparse.ArgumentParser:
     about = "Create a one-file inventory. In a terminal, missing options are prompted for."
-    parser = argparse.ArgumentParser(prog=f"{name} init", description=about)
+    parser = Parser(prog=f"{name} init", description=about)
     parser.add_argument("folder", type=_folder, help="new or empty directory for hosts.yml")
     parser.add_argument("--example", action="store_true", help="copy the full, commented example inventory instead")
     about = "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
@@ -109,7 +114,10 @@ def _parser(name: str) -> argparse.ArgumentParser:
     about = "where to keep logs and the clients' tokens (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in QUESTIONS:
-        parser.add_argument(f"--{option}", help=question)
+        if option in ("admins", "clients"):
+            parser.add_argument(f"--{option}", action=CommaList, help=f"{question}; may be repeated")
+        else:
+            parser.add_argument(f"--{option}", help=question)
     return parser
 
 
@@ -131,18 +139,21 @@ def _collect_answers(args: argparse.Namespace) -> Decisions:
     missing = [f"--{name}" for name in ("host", *(name for name, *_ in QUESTIONS)) if getattr(args, name) is None]
     if missing and not sys.stdin.isatty():
         raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
-    hosts = decisions.hosts([decisions.host(each) for each in args.host]) if args.host else _ask_hosts()
+    # Refuse invalid options before the first prompt, so that no typed answer is lost.
+    jump_host, round_trip = decisions.jump_host(args.jump_host), decisions.round_trip((args.stretched or "").strip())
+    for name, parse, _ in [*QUESTIONS, EXTERNAL_BACKUPS] if round_trip else QUESTIONS:
+        if getattr(args, name) is not None:
+            parse(getattr(args, name).strip())
+    hosts = decisions.hosts([decisions.host(each) for each in args.host]) if args.host else HostDialogue().run()
     apart = _regions_apart(args.between_regions, hosts)
     if args.stretched is None and not args.host and len({host.region for host in hosts if host.region}) == 1:
-        round_trip = _ask(STRETCHED, decisions.round_trip)
-    else:
-        round_trip = decisions.round_trip((args.stretched or "").strip())
+        round_trip = ask(STRETCHED, decisions.round_trip)
     questions = [EXTERNAL_BACKUPS if round_trip and one[0] == "backups" else one for one in QUESTIONS]
     answers: dict[str, Any] = {
-        name: _ask(question, parse) if getattr(args, name) is None else parse(getattr(args, name).strip())
+        name: ask(question, parse) if getattr(args, name) is None else parse(getattr(args, name).strip())
         for name, parse, question in questions
     }
-    return Decisions(hosts=hosts, jump_host=decisions.jump_host(args.jump_host), regions_apart=apart, round_trip_ms=round_trip, **answers)
+    return Decisions(hosts=hosts, jump_host=jump_host, regions_apart=apart, round_trip_ms=round_trip, **answers)
 
 
 def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
@@ -150,23 +161,5 @@ def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
     if answer is None and len({host.region for host in hosts if host.region}) > 1 and any(host.public for host in hosts):
         if not sys.stdin.isatty():
             raise Problem("missing option: --between-regions", "pass private for peered networks or a VPN, otherwise public")
-        return bool(_ask(BETWEEN, parse))
+        return bool(ask(BETWEEN, parse))
     return parse(answer or "private")
-
-
-def _ask(question: str, parse: Callable[[str], Any]) -> Any:
-    """Prompt until the answer is valid."""
-    while True:
-        try:
-            return parse(input(f"{question}: ").strip())
-        except Problem as problem:
-            print(f"  {problem.cause}: {problem.fix}")
-
-
-def _ask_hosts() -> list[Host]:
-    found: list[Host] = []
-    while answer := _ask(HOSTS, lambda line: decisions.host(line) if line else None):
-        if answer.may_be_behind_nat and not answer.public:
-            answer = _ask(PUBLIC.format(name=answer.name, address=answer.address), partial(decisions.with_public_address, answer))
-        found.append(answer)
-    return decisions.hosts(found)

@@ -1,6 +1,5 @@
 """`holdfast-deploy kit` prints the recovery kit, and `fetch-inventory` gets the inventory back with it. Neither writes to a repository."""
 
-import argparse
 import codecs
 import os
 import re
@@ -24,6 +23,7 @@ from holdfast_ops.version import commit
 from . import site, ssh
 from .inventory import evaluate, read_inventory
 from .kit_page import Kit, parse, render, typos
+from .options import Parser
 
 NEXT = """Wrote {folder}: the inventory of {hosts}, backed up at {stored} by Holdfast {holdfast}.
 The vault password is in {password}.{notes}
@@ -40,7 +40,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
     Errors go to stderr, because stdout is usually redirected.
     """
     about = "Print the recovery kit, after testing it against the backup repository. Needs restic. Other options go to Ansible."
-    parser = argparse.ArgumentParser(f"{name} kit", description=about)
+    parser = Parser(f"{name} kit", description=about)
     parser.add_argument("-i", "--inventory", required="ANSIBLE_INVENTORY" not in environment)
     parser.parse_known_args(arguments)
     try:
@@ -56,7 +56,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
 
 def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path) -> int:
     """Run `fetch-inventory`. Writes nothing unless every check passes. `name` is the program name to show in messages."""
-    parser = argparse.ArgumentParser(f"{name} fetch-inventory", description="Download the inventory from the backup repository.")
+    parser = Parser(f"{name} fetch-inventory", description="Download the inventory from the backup repository.")
     parser.add_argument("kit", type=Path, help=f"the page that `{name} kit` printed, as a file")
     parser.add_argument("folder", type=Path, help="new or empty directory for the inventory")
     given = parser.parse_args(arguments)

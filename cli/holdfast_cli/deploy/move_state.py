@@ -4,7 +4,6 @@ Each step is atomic and is skipped once done, and the deployment works between a
 nothing is deleted.
 """
 
-import argparse
 import json
 import os
 import re
@@ -24,6 +23,7 @@ from .. import playbook
 from ..progress import Report
 from . import vault_options
 from .inventory import evaluate
+from .options import Parser
 
 #: A script that exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. It runs in a subprocess, because
 #: this process may lack the cryptography package.
@@ -56,7 +56,7 @@ class State:
 
 def main(arguments: list[str], name: str, environment: dict[str, str]) -> int:
     """Run `move-state`. `name` is the program name to show in messages. Raises Problem."""
-    parser = argparse.ArgumentParser(f"{name} move-state", description=__doc__.splitlines()[0].partition(": ")[2])
+    parser = Parser(f"{name} move-state", description=__doc__.splitlines()[0].partition(": ")[2])
     parser.add_argument("-i", "--inventory", required=True, help="the inventory; no host is contacted")
     vault_options.add_to(parser)
     given = parser.parse_args(arguments)

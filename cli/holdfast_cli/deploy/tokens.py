@@ -29,10 +29,17 @@ from holdfast_ops.vault.file import Vault
 from ..progress import answered
 from . import vault_options, yaml_list
 from .inventory import evaluate
+from .options import Parser
 
 Entry = dict[str, Any]
 #: runbooks/rotate_secrets.yml keeps a client's previous token under its name with this suffix.
 OLD = ".old"
+#: Valid prefixes that were probably meant as something else.
+DOUBTFUL_PREFIXES = [
+    (r"^\w+://|^/|^v1/(kv|tfstate)/", "A prefix is the start of a key, which follows /v1/kv/ or /v1/tfstate/ in a URL."),
+    (r"[,;|\s]", "For several prefixes, repeat --prefix."),
+    (r"""^[\^"'\[]|[*?]|%[0-9A-Fa-f]{2}""", "Write it without patterns, quotes and URL encoding."),
+]
 
 
 @dataclass(frozen=True)
@@ -84,7 +91,7 @@ def main(command: str, arguments: Sequence[str]) -> int:
 
 
 def _parser(command: str) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(f"{command} token", description="Add, list and revoke client tokens. site deploys the change.")
+    parser = Parser(f"{command} token", description="Add, list and revoke client tokens. site deploys the change.")
     actions = parser.add_subparsers(dest="action", required=True)
     add = actions.add_parser("add", help="create a token and print it, once")
     actions.add_parser("list", help="show each token's name, role, rate limit and prefixes")
@@ -148,6 +155,8 @@ def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command:
             raise Problem(f"Ansible would read the prefix {prefix} as a template", "choose a prefix without {{, {% and {#", code=2)
         if prefix.endswith("*"):
             raise Problem(f"the prefix {prefix} is not a pattern, and would allow only keys with that *", "leave out the *", code=2)
+        if doubt := next((text for pattern, text in DOUBTFUL_PREFIXES if re.search(pattern, prefix)), ""):
+            print(f"WARNING: the prefix {prefix!r} is taken literally. To change it, revoke the token. {doubt}")
     token = secrets.token_hex(32)
     entry = {"name": given.name, "role": given.role, "sha256": token_hash(token), "prefixes": given.prefix, "rate_limit": given.rate_limit}
     entry = {field: value for field, value in entry.items() if value is not None}  # older images refuse an unknown field

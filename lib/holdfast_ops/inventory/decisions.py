@@ -21,6 +21,7 @@ REPOSITORIES = {
 }
 #: Must match the limit in role network; a test compares them.
 MAX_ROUND_TRIP_MS = 100
+FIELD_SEPARATOR = re.compile(r"\s*[,;]\s*|\s+")
 HOST_FORMAT_HINT = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
 #: The private address ranges. Listed here because ipaddress.is_private also matches the ranges reserved for documentation.
 PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
@@ -83,7 +84,7 @@ class Decisions:
 
 
 def host(text: str) -> Host:
-    fields = re.split(r"\s*[,;]\s*|\s+", text.strip().lower())
+    fields = FIELD_SEPARATOR.split(text.strip().lower())
     options = dict(field.partition("=")[::2] for field in fields if "=" in field)
     fields = [field for field in fields if "=" not in field]
     if unknown := sorted(options.keys() - {"public", "ssh"}):
@@ -130,6 +131,7 @@ def hosts(given: list[Host]) -> list[Host]:
         "name": [one.name for one in given],
         "address": [one.public or one.address for one in given],
         "zone": [f"{one.zone} in {one.region}" for one in given if one.zone],
+        "private address": [f"{one.address} in {one.region}" for one in given if one.zone],
     }
     for what, values in keys.items():
         [(value, count)] = Counter(values).most_common(1) or [("", 0)]
