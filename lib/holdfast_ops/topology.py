@@ -161,6 +161,9 @@ class Topology:
         """Host name -> public address, for the hosts behind NAT."""
         return {name: self._public(name) for name in names if self._behind_nat(name)}
 
+    def zone_addresses(self) -> list[str]:
+        return [self._public(name) for name in self._members("zones")]
+
     def public(self, records: Sequence[Variables], key: str = "host") -> list[Record]:
         """Copy edge or monitor records, replacing each address with the one that clients and the control machine use.
 

@@ -19,7 +19,8 @@ def now() -> str:
 
 def previous(run: Path) -> str | None:
     """The name of the run before this one. It lets a report notice a run that was deleted or never shared."""
-    return max((path.name for path in run.parent.glob("[0-9]*T*Z-*/") if path.name < run.name), default=None)
+    names = (path.name for path in run.parent.glob("[0-9]*T*Z-*/") if " " not in path.name)  # skip copies: "NAME (1)"
+    return max((name for name in names if name < run.name), default=None)
 
 
 def without_secrets(data: Any, name: str = "") -> Any:

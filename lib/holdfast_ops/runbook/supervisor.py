@@ -301,6 +301,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if opened := data.get("open"):
             if not self.record_file:
                 self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
+                self.record["addresses"] = opened.get("addresses", [])
                 self.metrics = opened.get("metrics", {}) | {"become": become}
                 self.shared = opened.get("records", {})
                 self.record_file = Path(opened["directory"]) / self.run["name"] / "record.json"

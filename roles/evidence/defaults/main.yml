@@ -8,6 +8,7 @@ evidence_lock_file: /etc/holdfast/runbook.lock
 evidence_lock_stale_seconds: 1800
 evidence_metrics_hosts: []
 evidence_metrics_directory: /var/lib/prometheus/node-exporter
+evidence_addresses: []
 evidence_records_hosts: []
 evidence_records_directory: /var/lib/holdfast-records
 evidence_operators_directory: "{{ baseline_operators_directory | default('') }}"

@@ -55,6 +55,11 @@ argument_specs:
         type: path
         default: /var/lib/prometheus/node-exporter
         description: The textfile collector's directory, created if missing. The default is that of Debian's package.
+      evidence_addresses:
+        type: list
+        elements: str
+        default: []
+        description: The zones' public addresses. A report uses them to tell this deployment's runs from others.
       evidence_records_hosts:
         type: list
         elements: str

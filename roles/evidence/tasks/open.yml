@@ -35,6 +35,7 @@
           targets: "{{ evidence_targets }}"
           metrics: {hosts: "{{ evidence_metrics_hosts }}", directory: "{{ evidence_metrics_directory }}"}
           records: {hosts: "{{ evidence_records_hosts }}", directory: "{{ evidence_records_directory }}"}
+          addresses: "{{ evidence_addresses }}"
           auth_info: "{{ __evidence_login.stdout | default('') }}"
           operators: "{{ evidence_operators_directory }}"
           taken_over: "{{ __evidence_lock.taken_over }}"
