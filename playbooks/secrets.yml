@@ -73,6 +73,15 @@
       run_once: true
       when: held.vault_app_api_tokens is undefined
 
+    - name: Check that the inventory is not a copy of another deployment's
+      ansible.builtin.assert:
+        that: problems | length == 0
+        fail_msg: "{{ problems | join }}"
+        quiet: true
+      vars:
+        problems: "{{ q('copied_inventory', inventory_dir, kept_directory) }}"
+      run_once: true
+
     - name: Create the token directory
       ansible.builtin.file:
         path: "{{ tokens_dir }}"

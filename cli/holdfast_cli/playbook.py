@@ -5,16 +5,17 @@ import json
 import os
 import re
 import time
+from collections.abc import Collection
 from pathlib import Path
 
 from holdfast_ops import failures, paths
 from holdfast_ops.errors import Problem, last_lines
 
+from . import ansible_warnings
 from .progress import Report, Step
 
 #: Ansible prints a task's failure twice. Match only the line that names the host.
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")
-WARNING = re.compile(r'"msg": ("WARNING: .*")')
 RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)")
 
 #: A nonexistent directory, so that Ansible uses the collections in our virtual environment instead of the user's older ones.
@@ -52,10 +53,10 @@ def said(failure: str) -> str:
 
 
 class Watcher:
-    """Reads a playbook's output line by line."""
+    """Reads a playbook's output line by line. Shows each warning once, unless it is in `warned`."""
 
-    def __init__(self, step: Step) -> None:
-        self.step = step
+    def __init__(self, step: Step, warned: Collection[str] = ()) -> None:
+        self.step, self.warned = step, set(warned)
         self.play, self.play_started, self.task = "", time.monotonic(), ""
         self.errors: list[str] = []
         self.cause = ""  # from the error line before a failure; with no_log, Ansible gives the cause only there
@@ -76,8 +77,9 @@ class Watcher:
         elif match := FAILED.match(text):
             hidden = self.cause if '{"censored": ' in text else ""
             self.errors.append(f"{self.task}: {said(match[1])}{hidden}")
-        elif match := WARNING.fullmatch(text.strip()):
-            self.step.echo(json.loads(match[1]))
+        elif (warning := ansible_warnings.in_line(text)) and warning not in self.warned:
+            self.warned.add(warning)
+            self.step.echo(warning)
         elif match := RECAP.match(text):
             self.changed[match[1]] = int(match[3])
             if match[4] != "0" or match[5] != "0":
@@ -90,12 +92,20 @@ class Watcher:
         self.play_started = now
 
 
-def play(report: Report, step: Step, arguments: list[str], retry_command: str, password: str = "", **options: object) -> str:
+def play(
+    report: Report,
+    step: Step,
+    arguments: list[str],
+    retry_command: str,
+    password: str = "",
+    warned: Collection[str] = (),
+    **options: object,
+) -> str:
     """Run ansible-playbook with its output in the log, and return a note for the progress line.
 
-    `password` is the sudo password. `retry_command` is suggested after a failure.
+    `password` is the sudo password. `retry_command` is suggested after a failure. `warned` are warnings already shown.
     """
-    watcher = Watcher(step)
+    watcher = Watcher(step, warned)
     command = [f"{paths.VENV}/bin/ansible-playbook", *arguments]
     if password:
         command.append("--become-password-file=-")

@@ -40,6 +40,8 @@ backup_repository: "{{ operations_repository }}"
 drills_allowed: false
 # Overrides refusals of a harmful change; pass it with -e. See docs/changes.md.
 accept_changes: ""
+# Patterns for the variables, groups, hosts and files that belong to other programs, and so get no warning.
+foreign_names: []
 
 # Each operator's own directory for this inventory: logs, copies of the run records, and tokens to hand out.
 # The default is for inventories that name none; playbooks/secrets.yml refuses a directory that belongs to another inventory.
@@ -286,6 +288,7 @@ region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"
 evidence_drills_allowed: "{{ drills_allowed }}"
 evidence_metrics_hosts: "{{ (groups.operations + (monitors_there if zone_round_trip_ms | int and regions | length == 1 else [])) | unique }}"
+evidence_addresses: "{{ lookup('topology', 'zone_addresses') }}"
 evidence_records_hosts: "{{ monitors_there }}"
 evidence_records_directory: "{{ monitoring_records_directory }}"
 monitoring_records_directory: /var/lib/holdfast-records

@@ -22,3 +22,4 @@ asked:
   backup_host_keys_missing: "{{ backup_kind == 'sftp' and backup_accesses | map(attribute='host_keys', default=[]) | reject | list | length > 0 }}"
   shape: "{{ shape_summary }}"
   advice: "{{ shape_advice }}"
+  ignored: "{{ q('ignored_input') }}"

@@ -21,11 +21,15 @@ shape_unpinned: >-
 shape_notifies: >-
   {{ hostvars[monitors_there | first].monitoring_receivers | default([], true) | length > 0 if monitors_there else exporters_monitors | length > 0 }}
 shape_notify_fix: "{{ 'Set' if monitors_there else 'Put a host into the group monitors, and set' }} monitoring_receivers."
+shape_ports_differ: >-
+  {{ groups.zones | map('extract', hostvars, 'verify_edge_ports') | unique | length > 1 }}
 shape_advice: >-
   {{ (['Set these inventory variables, so that reordering the hosts or renaming the directory changes nothing:'] + shape_unpinned if shape_unpinned else [])
      + (['The CA is only on this machine. To share it through Git: holdfast-deploy move-state -i ' ~ inventory_dir | quote]
         if not state_in_inventory and pki_ca_file == ca_directory ~ '/ca.pem' else [])
      + ([] if shape_notifies else ['WARNING: nobody is notified of alerts. ' ~ shape_notify_fix ~ ' See docs/monitoring.md.'])
+     + (['WARNING: edge_cp_port or edge_ap_port differs between zones. Set them for all.'] if shape_ports_differ else [])
+     + q('copied_inventory', inventory_dir, kept_directory) | map('regex_replace', '^', 'WARNING: ') | list
      + (['given_groups is no longer read. You can remove it from the inventory.'] if given_groups is defined else []) }}
 # When a runbook imports preflight, print only the layout: the runbook prints its own next step.
 shape_lines: >-

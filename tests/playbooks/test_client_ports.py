@@ -4,6 +4,7 @@ import json
 import os
 import re
 
+import pytest
 import yaml
 from holdfast_cli.deploy import init
 from holdfast_cli.deploy.inventory import read_inventory
@@ -41,7 +42,7 @@ def test_no_variable_keeps_a_default_port(tmp_path):
     defaults = [pair for file in DEFAULTS for pair in (yaml.load(file.read_text(), yaml.CSafeLoader) or {}).items()]
     names = {name for name, value in defaults if DEFAULT_PORT.search(str(value))}
     names = sorted(names | {"drill_urls", "drill_replay_urls", "rotation_urls", "upkeep_urls", "pki_edge_endpoints"})
-    content = "{{ dict(names | zip(q('ansible.builtin.vars', *names, default=none))) | to_json }}"
+    content = "{{ dict(names | zip(q('ansible.builtin.vars', *names, default=''))) | to_json }}"
     task = {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}
     both = {"hosts": "name_servers", "connection": "local", "tasks": [task]}
     play(tmp_path, both, on_other_ports(tmp_path / "prod"), names=names)
@@ -51,8 +52,12 @@ def test_no_variable_keeps_a_default_port(tmp_path):
     assert ops["drill_urls"] == {"cp": "https://cp.kv.example.net:443", "ap": "https://ap.kv.example.net:8443"}
 
 
+@pytest.mark.long
 def test_site_tests_and_prints_the_inventorys_ports(tmp_path):
     environment = os.environ | {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "HOME": str(tmp_path)}
     inventory = read_inventory(["-i", str(on_other_ports(tmp_path / "prod"))], environment)
     assert [inventory.edges[0].url(mode) for mode in ("cp", "ap")] == ["https://192.0.2.99:443", "https://192.0.2.99:8443"]
     assert "8443" in "".join(inventory.shape)
+    assert "edge_cp_port" not in "".join(inventory.advice) and not inventory.warnings
+    (tmp_path / "prod/group_vars/region_west.yml").write_text("edge_cp_port: 444")
+    assert "edge_cp_port" in "".join(read_inventory(["-i", str(tmp_path / "prod")], environment).advice)

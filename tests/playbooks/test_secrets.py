@@ -72,10 +72,13 @@ def test_every_secret_is_generated_strong_encrypted_and_never_printed(workspace)
 
 
 def test_a_single_file_inventory_gets_the_same_secrets(workspace):
-    """A single-file inventory has no group_vars directory yet."""
+    """It has no directory group_vars/all yet. Creating one must not turn off group_vars/all.yml."""
     shutil.rmtree(workspace / "inventories/mine")
     assert init.main(arguments(workspace / "inventories/mine", ZONES), "init") == 0
-    succeeded(generate(workspace))
+    (variables := workspace / "inventories/mine/group_vars").mkdir()
+    (variables / "all.yml").write_text("app_tfstate: true")
+    assert "all.yml" in succeeded(generate(workspace)).stderr
+    assert (variables / "all/all.yml").read_text() == "app_tfstate: true"
     assert set(vault(workspace)) == required_secrets() and (workspace / "holdfast-mine/tokens/runbooks").is_file()
 
 
@@ -88,6 +91,19 @@ def test_the_tokens_of_another_inventory_are_not_reused(workspace):
     assert not (workspace / "inventories/mine/group_vars/all/vault.yml").exists()
     subprocess.run(re.findall(r"echo \S+ > [\w/.-]+", done.stdout)[-1], shell=True, check=True)
     assert generate(workspace).returncode == 0
+
+
+@pytest.mark.long
+def test_a_clone_is_accepted_but_a_copy_for_other_hosts_is_not(workspace):
+    succeeded(generate(workspace))
+    copy = shutil.copytree(workspace / "inventories/mine", workspace / "inventories/staging")
+    command = ("ansible-playbook", "playbooks/secrets.yml", "-i", str(copy))
+    succeeded(run(workspace, *command))
+    (copy / "hosts.yml").write_text(re.sub(r"\.(1\d), zone", r".1\1, zone", (copy / "hosts.yml").read_text()))
+    done = run(workspace, *command)
+    assert done.returncode == 2 and f"{workspace}/inventories/mine" in done.stdout, done.stdout
+    subprocess.run(re.findall(r"echo \S+ > [\w/.-]+", done.stdout)[-1], shell=True, check=True)
+    succeeded(run(workspace, *command))
 
 
 def test_a_second_run_replaces_nothing_and_adds_what_is_missing(workspace):

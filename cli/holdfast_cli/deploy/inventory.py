@@ -6,7 +6,7 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -15,6 +15,7 @@ from holdfast_ops import paths
 from holdfast_ops.environment import ansible
 from holdfast_ops.errors import Problem
 
+from .. import ansible_warnings
 from ..smoke_test import Client, Edge
 from . import given_secrets, host_checks
 from .ssh import Way
@@ -43,6 +44,7 @@ class Inventory:
     advice: list[str]
     needs: dict[str, host_checks.Requirements]
     problems: list[host_checks.Row]  # found without contacting any host
+    warnings: dict[str, str]  # each with its file and line, unless its text names them
 
     @property
     def lacks_secrets(self) -> bool:
@@ -53,7 +55,14 @@ class Inventory:
         return Client(self.ca_file, {"read": self.token_file, "write": self.token_file})
 
 
-def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], environment: dict[str, str], keys: Sequence["Key"] = ()) -> Any:
+def evaluate(
+    variable: str,
+    files: Sequence[str],
+    arguments: Sequence[str],
+    environment: dict[str, str],
+    keys: Sequence["Key"] = (),
+    on_stderr: Callable[[str], None] | None = None,
+) -> Any:
     """Evaluate `variable` with `files` from playbooks/vars loaded. Return None if Ansible cannot read the inventory in `arguments`.
 
     `keys` replace the environment's vault passwords, so that nobody is prompted twice.
@@ -76,6 +85,8 @@ def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], envi
             pipes.append(reader)
             command.append(f"--vault-id={key.vault_id}@/dev/fd/{reader}")
         done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, pass_fds=pipes)
+    if on_stderr:
+        on_stderr(done.stderr)
     if refusal := re.search(r"\[ERROR\]: Vault: (.*?)\. Fix: (.*)", done.stderr):
         raise Problem(f"{refusal[1]}. Nothing was changed", refusal[2])
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
@@ -88,9 +99,12 @@ def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], envi
 
 def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
     """Evaluate the inventory that the -i and -e options in `arguments` define. None if Ansible cannot read it."""
-    fields = evaluate("asked", ["asked", "shape"], arguments, environment)
+    stderr: list[str] = []
+    fields = evaluate("asked", ["asked", "shape"], arguments, environment, on_stderr=stderr.append)
     if fields is None:
         return None
+    ignored = {f"WARNING: {line}": "" for line in fields.pop("ignored")}
+    fields["warnings"] = ansible_warnings.in_output("".join(stderr)) | ignored
     fields["problems"] = [*host_checks.check_regions(fields.pop("regions")), *host_checks.check_addresses(fields.pop("bound"))]
     fields["needs"] = {name: host_checks.Requirements(**one) for name, one in fields["needs"].items()}
     ports = fields.pop("ports")

@@ -64,6 +64,8 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
     inventory = read_inventory(words, environment)
     if inventory is None:
         return None
+    for warning, origin in inventory.warnings.items():
+        print(f"{warning} See {origin}" if origin else warning)
     retry_command = f"{name} {shlex.join(['site', *words])}"
     inventory_options = "".join(f" -i {shlex.quote(each)}" for each in given.inventory)
     report = Report("site", 4 if inventory.lacks_secrets else 3, inventory.logs_directory)
@@ -74,7 +76,7 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
         print(f"Ansible's output goes to {report.log_path}")
         with report.step("Run playbooks/site.yml") as step:
             arguments = [f"{paths.ROOT}/playbooks/site.yml", *words]
-            step.note = playbook.play(report, step, arguments, retry_command, env=environment, password=password)
+            step.note = playbook.play(report, step, arguments, retry_command, password, inventory.warnings, env=environment)
         with report.step("Write and read through every zone") as step:
             edge, step.note = _smoke_test(inventory, f"{name} health{inventory_options} shows what is wrong")
     except Problem as problem:
@@ -127,7 +129,8 @@ def _ensure_secrets(
     if inventory.lacks_secrets:
         given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(given_secrets.ask(inventory.backup_keys_missing + inventory.alert_keys_missing))}
         with report.step("Generate the secrets") as step:
-            playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], retry_command, env=environment | password | given)
+            arguments, env = [f"{paths.ROOT}/playbooks/secrets.yml", *words], environment | password | given
+            playbook.play(report, step, arguments, retry_command, warned=inventory.warnings, env=env)
         print(f"Secrets are in {inventory.vault_file}, client tokens in {inventory.tokens_directory}.")
     return password
 

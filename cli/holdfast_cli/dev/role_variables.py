@@ -46,6 +46,7 @@ MAIN = {
         witness_wanted region_rpo_seconds drills_allowed drill_power_off_command evidence_targets""",
     "[Alerts](monitoring.md) and [logs](logs.md)": """
         monitoring_receivers monitoring_heartbeat_url app_log_level logs_audit_days logs_forward_host verify_accepted""",
+    "[Shared inventories](deploy.md#warnings-about-ignored-input)": "foreign_names",
 }
 #: Main settings that only playbooks/group_vars defines, so no argument spec describes them.
 PLAYBOOK_OPTIONS = {
@@ -55,6 +56,11 @@ PLAYBOOK_OPTIONS = {
     "backup_wanted": {"type": "bool", "description": "Whether the nodes are backed up."},
     "witness_wanted": {"type": "bool", "description": "Whether to deploy the witness and agents for automatic failover."},
     "drills_allowed": {"type": "bool", "description": "Whether drills may inject real faults."},
+    "foreign_names": {
+        "type": "list",
+        "elements": "str",
+        "description": "Patterns for other programs' variables, groups, hosts and files, which get no warning.",
+    },
 }
 #: The text to show in place of a main setting's computed default.
 DEFAULT_TEXTS = {"backup_repository": "the operations host"}

@@ -33,3 +33,23 @@ def may_be_source(file: Path) -> bool:
         return True
     content = content.replace(b"\0", b"")  # so that the patterns also match UTF-16 text
     return bool(SOURCE.search(content)) and not (b"[kit]" in content and KIT.search(content))
+
+
+def create_variables_directory(directory: Path) -> str:
+    """Create a directory such as group_vars/all. It would hide all.yml from Ansible, so move that file into it.
+
+    Returns a note for the operator if a file was moved. A file that was already hidden stays where it is: moving it
+    would deploy settings that are not in force.
+    """
+    if directory.exists():
+        return ""
+    directory.mkdir(parents=True)
+    file = next(filter(Path.is_file, map(directory.with_suffix, (".yml", ".yaml", ".json"))), None)
+    if not file:
+        return ""
+    if file.is_symlink():
+        (directory / file.name).symlink_to(".." / file.readlink())
+        file.unlink()
+    else:
+        file.rename(directory / file.name)
+    return f"Moved {file} into the new directory {directory}, because Ansible no longer reads it in its old place."

@@ -164,7 +164,9 @@ def test_both_name_servers_see_every_edge_of_the_active_region(user):
 def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path):
     cloud, client = user.cloud, user.client()
     servers = "\n".join(f"    server {name} {cloud.private[name]}:{PORTS['cp']}" for name in EAST)
-    (tmp_path / "haproxy.cfg").write_text(HAPROXY.format(address=cloud.public[BALANCER], port=PORTS["cp"], ca=user.ca_file, servers=servers))
+    (tmp_path / "haproxy.cfg").write_text(
+        HAPROXY.format(address=cloud.public[BALANCER], port=PORTS["cp"], ca=user.ca_file, servers=servers)
+    )
     balancer = subprocess.Popen([*cloud.enter(BALANCER), ROOT / ".venv/bin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"])
 
     def all_up() -> bool:

@@ -1,0 +1,24 @@
+"""Groups and hosts that were probably meant for Holdfast, but that no play selects."""
+
+from collections.abc import Iterator
+
+from .finding import Finding, nearest
+from .written import Written
+
+GROUPS = ("zones", "operations", "monitors", "name_servers", "holdfast")
+#: Low enough to take `monitoring` for `monitors`.
+SIMILAR_GROUP = 0.75
+
+
+def check(written: Written) -> Iterator[Finding]:
+    empty = [group for group in GROUPS if not written.members(group)]
+    for group in written.groups:
+        if group not in GROUPS and (meant := nearest(group, empty, SIMILAR_GROUP)):
+            yield Finding(group, f"Holdfast does not use the group {group}, and {meant} has no hosts. Rename it.")
+
+    in_regions = written.members(*(group for group in written.groups if group.startswith("region_")))
+    with_zone = {host for one in written.definitions if one.name == "zone" and one.file for host in one.hosts}
+    for host in sorted(((in_regions & with_zone) | written.members("monitors", "holdfast")) - written.hosts):
+        meant = nearest(host, written.hosts) if host not in with_zone else ""
+        fix = f"Did you mean {meant}?" if meant else "Add it or its region's group to one of them."
+        yield Finding(host, f"The host {host} is not deployed: it is in neither zones nor operations. {fix}")

@@ -1,0 +1,114 @@
+"""A setting, file, group or option that has no effect is named, and a correct inventory gets no warning."""
+
+import os
+import subprocess
+
+import pytest
+from holdfast_cli.deploy import init
+from host_variables import add_vault
+from init_arguments import STANDBY, ZONES, arguments
+from loaded_ansible import ROOT, playbook
+
+HOSTS = """
+[region_east]
+a1 ansible_host=127.77.0.11 zone=a
+b1 ansible_host=127.77.0.12 zone=b
+c1 ansible_host=127.77.0.13 zone=c
+[zones:children]
+region_east
+[operations]
+ops ansible_host=127.77.0.20
+[all:vars]
+ansible_port=1
+firewall_admin_networks=["127.0.0.0/8"]
+app_replicas=3
+"""
+SETTING = "app_tfstate: true\n"
+#: A file, its text, and the words that one warning must contain.
+MISTAKES = [
+    ("group_vars/all/a.yml", "served_network: [SECRET]", "a.yml served_networks?"),
+    ("group_vars/all/b.yml", "\ufeffAPP-TFSTATE: true\r\n", "APP-TFSTATE app_tfstate?"),
+    ("group_vars/all/c.yml", "redis_node_maxmemory_gb: 4", "c.yml redis_node_maxmemory_bytes?"),
+    ("group_vars/all/d.yml", "MAX_VALUE_BYTES: 9", "d.yml app_max_value_bytes?"),
+    ("group_vars/all/e.yml", "app: {workers: 2}", "e.yml app_workers"),
+    ("group_vars/all/f.yml", "{registry_password:SECRET}", "f.yml registry_password"),
+    ("group_vars/all/g.yml", "ansible_usr: admin", "ansible_usr ansible_user?"),
+    ("group_vars/all/h.yml", "who_may_connect: office", "who_may_connect foreign_names"),
+    ("group_vars/all/i.yml", "{served_networks: [any], client_networks: [any]}", "i.yml client_networks"),
+    ("group_vars/all/j.json", '{"app_workers": 1, "app_workers": 2}', "j.json app_workers"),
+    ("group_vars/all/k.yml.txt", SETTING, "k.yml.txt"),
+    ("group_vars/all.yml", SETTING, "group_vars/all.yml"),
+    ("group_vars/zone.yml", SETTING, "zone.yml zones"),
+    ("group_vars/east.yml", SETTING, "/east.yml region_east"),
+    ("group_vars/zones.yml", "app_replicas: 4", "app_replicas /hosts zones.yml"),
+    ("group_vars/zones.yaml", SETTING, "zones.yaml zones.yml"),
+    ("group_vars/operations.yml", "edge_maxconn: 9", "edge_maxconn zones"),
+    ("host_vars/A1.yml", SETTING, "A1.yml a1"),
+    ("hostvars/a1", SETTING, "hostvars host_vars"),
+    ("settings.txt", SETTING, "settings.txt group_vars/all"),
+    ("more1", "[monitor]\nops", "monitor, monitors"),
+    ("more2", "[region_west]\nd1 zone=d", "d1 zones"),
+    ("more3", "[servers]\n[servers:vars]\nedge_cpus=1", "edge_cpus servers"),
+    ("more4", "[all:vars]\nlogs_port=1\nlogs_port=2", "more4 logs_port"),
+]
+OPTIONS = [("accept_stale_chekout=true", "accept_stale_checkout?"), ("host=a1", "--limit"), ("vars.yml", "@FILE")]
+
+
+def write(place, files):
+    for name, text in files.items():
+        (place / name).parent.mkdir(parents=True, exist_ok=True)
+        (place / name).write_text(text)
+    return place
+
+
+def warnings(inventory, *options):
+    done = playbook("playbooks/ports.yml", "-i", inventory, "--skip-tags=always", *options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return [line for line in done.stderr.splitlines() if line.startswith("[WARNING]")]
+
+
+def test_each_mistake_gets_one_warning_without_its_value(tmp_path):
+    write(tmp_path, {"hosts": HOSTS} | {name: text for name, text, _ in MISTAKES})
+    found = warnings(tmp_path, *(f"-e{option}" for option, _ in OPTIONS))
+    expected = [mistake[-1].split() for mistake in (*MISTAKES, *OPTIONS)]
+    assert not [words for words in expected if not any(all(word in line for word in words) for line in found)], found
+    assert len(found) == len(expected) and "SECRET" not in str(found), found
+
+
+def test_an_inventory_from_init_with_other_peoples_variables_gets_no_warning(tmp_path):
+    options = {"domain": "kv.example.net", "alerts": "slack", "backups": "s3:host/bucket", "stretched": "9"}
+    assert init.main(arguments(tmp_path, ZONES + STANDBY, **options), "init") == 0
+    add_vault(tmp_path)
+    files = {
+        "web": "[web]\nwww app_worker=3",
+        "group_vars/README.md": "Ask Anna.",
+        "group_vars/later.yml": SETTING,
+        "group_vars/all/a.yml": "{cores: 2, app_workers: '{{ cores }}', vault_alerts_slack_url: x}",
+        "group_vars/all/b.yml": "{nginx_port: 80, foreign_names: [nginx_*, group_vars/later.yml]}",
+        "host_vars/a1.example.net.yml": "{app_workers: 4, ansible_ssh_host: a1}",
+    }
+    assert warnings(write(tmp_path, files), "-e", "rollout_hosts_at_once=2") == []
+
+
+@pytest.mark.parametrize("name", ["production", "lab"])
+def test_shipped_inventories_get_no_warning(name):
+    assert warnings(ROOT / "inventories" / name) == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("commit", ["f06a5c5", "78c018f", "76714929", "f1c6e9dd"])
+def test_released_inventories_get_no_warning(commit, tmp_path):
+    archive = subprocess.check_output(["git", "archive", f"{commit}:inventories/production"], cwd=ROOT)
+    subprocess.run(["tar", "-xC", tmp_path], input=archive, check=True)
+    assert warnings(tmp_path) == []
+
+
+@pytest.mark.long
+def test_site_warns_before_it_contacts_a_host(tmp_path):
+    twice = "served_network: []\napp_workers: 1\napp_workers: 2"
+    write(tmp_path / "prod", {"hosts": HOSTS + "ansible_ssh_common_args=-oProxyCommand=false", "group_vars/zones": twice})
+    env = {"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "HOME": str(tmp_path)}
+    command = [ROOT / "bin/holdfast-deploy", "site", "-i", "prod"]
+    done = subprocess.run(command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    before = done.stdout[: done.stdout.index("Check the hosts")]
+    assert before.count("WARNING") == 2 and "served_networks" in before and "zones:3" in before, done.stdout
