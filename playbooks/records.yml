@@ -25,6 +25,8 @@
       vars:
         records_result:
           inventory: "{{ records_any.inventory_dir | basename }}"
+          sources: "{{ ansible_inventory_sources | list + [records_any.inventory_dir | realpath] }}"
+          addresses: "{{ records_any.evidence_addresses }}"
           directory: "{{ records_any.evidence_directory | expanduser }}"
           failed: "{{ records_hosts | difference(ansible_play_hosts) | sort }}"
       delegate_to: localhost

@@ -18,8 +18,9 @@ def test_the_report_collects_from_every_host_and_lists_unreachable_ones(tmp_path
     shared = [
         put(tmp_path / "a1/failovers", "20250201T000000Z-dr_failover"),
         put(tmp_path / "ops/tests", "20250202T000000Z-restore_drill"),
-        put(tmp_path / "ops/monitor", "20250203T000000Z-deploy"),
+        put(tmp_path / "ops/monitor", "20250203T000000Z-deploy", inventory="clone", addresses=["127.0.0.1"]),
     ]
+    foreign = put(tmp_path / "ops/monitor", "20250206T000000Z-deploy", inventory="/srv/staging")
     killed = put(tmp_path / "ops/tests", "20250204T000000Z-restore_drill", ended=None, verdict="interrupted", operator="automatic@ops")
     put(tmp_path / "ops/tests", time.strftime("%Y%m%dT%H%M%SZ-restore_drill", time.gmtime()), ended=None, verdict="interrupted")
     (lost := tmp_path / "ops/monitor/20250205T000000Z-deploy").mkdir()
@@ -36,4 +37,4 @@ def test_the_report_collects_from_every_host_and_lists_unreachable_ones(tmp_path
     [report] = [json.loads(path.read_text()) for path in tmp_path.glob("recovery-*.json")]
     assert [run["run"] for run in report["runs"]] == [*shared, killed], "a restore drill that is still running must be omitted"
     assert ([run["run"] for run in report["unreadable"]], report["unreachable_hosts"]) == ([lost.name], ["down"])
-    assert sorted(path.parent.name for path in tmp_path.glob("ops/monitor/*/record.json")) == [*shared, killed]
+    assert sorted(path.parent.name for path in tmp_path.glob("ops/monitor/*/record.json")) == [*shared, killed, foreign]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import shutil
 from pathlib import Path
 from typing import Any
 
@@ -70,6 +71,7 @@ def test_damaged_and_missing_records_are_listed(tmp_path: Path) -> None:
     (broken[1] / "record.json").write_bytes(bytes(99))
     broken += [dated(tmp_path, "2025-01-03", started="2035-01-03T10:00:00Z"), tmp_path / "renamed"]
     broken[-1].mkdir()
+    (broken[-1] / "record.json").touch()
     broken += [dated(tmp_path, "2025-01-04", started="0001-01-01T00:00+10:00"), tmp_path / "20250105T000000Z-deleted"]
     dated(tmp_path, "2025-01-06", previous_run=broken[-1].name, rto_seconds=10**400, arguments=7)
     found = report(tmp_path)
@@ -110,3 +112,36 @@ def test_a_future_start_date_is_rejected_and_a_future_end_date_becomes_today(tmp
     assert main([*command, "--from", "2025-01-01", "--to", later]) == 3
     [found] = [json.loads(path.read_text()) for path in tmp_path.glob("*.json")]
     assert found["to"] == found["gaps"][0]["to"] == found["generated"][:10]
+
+
+def test_other_folders_and_copies_are_left_out_and_are_no_findings(tmp_path: Path) -> None:
+    year(tmp_path)
+    before = report(tmp_path, "2025-01-05", "2025-01-15", code=0)
+    [run] = tmp_path.glob("20250115T*-dr_failover")
+    others = [shutil.copytree(run, tmp_path / name).name for name in (f"{run.name} (1)", "copy")]
+    (tmp_path / "lost+found").mkdir()
+    after = report(tmp_path, "2025-01-05", "2025-01-15", code=0)
+    assert after["runs"] == before["runs"]
+    assert [one["run"] for one in after["left_out"]] == [*others, "lost+found"]
+    assert "lost+found" in after["page"]
+
+
+def test_only_this_deployments_runs_count(tmp_path: Path) -> None:
+    history = [
+        (False, "/srv/staging", None),
+        (True, "/srv/prod/hosts.yml", None),
+        (True, "/srv/renamed", None),
+        (True, "/home/anna/clone", None),
+        (True, "", None),  # written by a host
+        (True, "/srv/prod", ["192.0.2.9"]),  # before a recovery
+        (True, "/home/anna/clone", ["192.0.2.1", "192.0.2.2"]),
+        (False, "/srv/staging/prod", ["198.51.100.1"]),
+    ]
+    counts = {
+        dated(tmp_path, f"2025-01-0{day}", inventory=inventory, addresses=addresses).name: ours
+        for day, (ours, inventory, addresses) in enumerate(history, 1)
+    }
+    options = ["--inventory=prod", "--alias=renamed", "--address=192.0.2.1", "--from=2025-01-01", f"--out={tmp_path}"]
+    main(["evidence", "period", str(tmp_path), *options])
+    [found] = [json.loads(path.read_text()) for path in tmp_path.glob("*.json")]
+    assert {one["run"]: part == "runs" for part in ("runs", "left_out") for one in found[part]} == counts

@@ -41,3 +41,5 @@ def add_arguments(evidence: argparse.ArgumentParser) -> None:
     period.add_argument("--out", type=Path, default=Path(), metavar="DIR", help="default: the current directory")
     period.add_argument("--inventory", metavar="NAME", help="the inventory whose records were just collected")
     period.add_argument("--unreachable", action="append", default=[], metavar="HOST", help="a host that was left out")
+    period.add_argument("--alias", action="append", default=[], metavar="NAME", help="another name of the inventory")
+    period.add_argument("--address", action="append", default=[], help="the public address of one of its zones")

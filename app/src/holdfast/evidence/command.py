@@ -18,7 +18,8 @@ from .history import Run, cross_checked, runs
 from .index_page import index_page
 from .measure import measure
 from .period import has_findings, summarize, utc_day
-from .period_page import findings, period_page
+from .period_page import findings, omissions, period_page
+from .selection import left_out
 from .textfile import textfile
 
 
@@ -73,12 +74,16 @@ def _period(arguments: argparse.Namespace) -> int:
         raise SettingsError(f"--from {first} is after {last}: choose a day no later than --to and today")
     # A new deployment has no evidence directory yet.
     history = [] if arguments.inventory and not root.exists() else cross_checked(_runs(root))
+    omitted = left_out(history, [name for name in (arguments.inventory, *arguments.alias) if name], arguments.address)
+    history = [run for run in history if run.name not in omitted]
     source = f"Holdfast inventory {arguments.inventory}" if arguments.inventory else f"Only the records in {root}"
     report = {"source": source} | summarize(history, first, last, arguments.unreachable, now)
+    report["left_out"] = [{"run": name, "reason": reason} for name, reason in omitted.items()]
     page, data = (arguments.out / f"recovery-{first}-{last}.{suffix}" for suffix in ("html", "json"))
     _write(page, period_page(report, history))
     _write(data, json.dumps(report, indent=1) + "\n")
-    for line in (*findings(report), f"Runs:   {len(report['runs'])}", f"Report: {page}", f"JSON:   {data}"):
+    notes = [*findings(report), *omissions(report)]
+    for line in (*notes, f"Runs:   {len(report['runs'])}", f"Report: {page}", f"JSON:   {data}"):
         sys.stdout.write(f"{line if line.isprintable() else ascii(line)}\n")
     return 3 if has_findings(report) else 0
 

@@ -28,6 +28,7 @@ class Run:
     drill: Drill | None
     problem: str = ""
     sha256: str = ""
+    has_record: bool = True
 
 
 def runs(root: Path) -> list[Run]:
@@ -58,7 +59,7 @@ def _run(path: Path) -> Run:
     try:
         drill = load(path)
     except BrokenRecord as error:
-        return Run(path.name, _named_time(path.name), page, None, str(error))
+        return Run(path.name, _named_time(path.name), page, None, str(error), has_record=os.path.lexists(path / RECORD))
     return Run(path.name, drill.started, page, drill, sha256=hashlib.sha256((path / RECORD).read_bytes()).hexdigest())
 
 

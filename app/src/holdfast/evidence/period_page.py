@@ -56,6 +56,7 @@ def period_page(report: Json, history: list[Run]) -> str:
         _runs("Failed runs", failed, "Cause"),
         _section("Operators", ["Operator", "SSH key", "Runs"], [[*key, str(keys[key])] for key in sorted(keys)]),
         _runs("All runs", [_row(run, tag("code", run["sha256"])) for run in runs], "SHA-256 of record.json"),
+        *(tag("p", line, class_="soft") for line in omissions(report)),
     )
 
 
@@ -70,6 +71,11 @@ def findings(report: Json) -> Iterator[str]:
         yield f"Runs may be missing: records could not be exchanged with {', '.join(hosts)}."
     if until := report["incomplete_until"]:
         yield f"Runs up to {until} may be missing: the monitors keep only the newest {MONITOR_RUNS:,}."
+
+
+def omissions(report: Json) -> Iterator[str]:
+    for directory in report.get("left_out", []):
+        yield f"Left out {directory['run']}: {directory['reason']}."
 
 
 def _section(title: str, head: list[str], rows: list[list[Child]], class_: str = "") -> Html:
