@@ -37,6 +37,8 @@ MISTAKES = [
     ("group_vars/all/i.yml", "{served_networks: [any], client_networks: [any]}", "i.yml client_networks"),
     ("group_vars/all/j.json", '{"app_workers": 1, "app_workers": 2}', "j.json app_workers"),
     ("group_vars/all/k.yml.txt", SETTING, "k.yml.txt"),
+    ("group_vars/all/l.yml", "admin_networks: []", "l.yml firewall_admin_networks?"),
+    ("group_vars/all/m.yml", "ssh_port: 2222", "m.yml firewall_ssh_port?"),
     ("group_vars/all.yml", SETTING, "group_vars/all.yml"),
     ("group_vars/zone.yml", SETTING, "zone.yml zones"),
     ("group_vars/east.yml", SETTING, "/east.yml region_east"),

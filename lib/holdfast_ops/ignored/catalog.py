@@ -17,7 +17,7 @@ EXPRESSION = re.compile(r"\{[{%].*?[}%]\}", re.S)
 #: A name that is not an attribute, a mapping's key or a keyword argument.
 NAME = re.compile(r"(?<![\w.])[a-z]\w*+(?![:=])")
 OPTIONAL = re.compile(r"(?<![\w.])([a-z]\w*+) (?:\| default\b|is (?:not |un)?defined)")
-UNIT = re.compile(r"_(sec|seconds|ms|minutes|hours|days|bytes|[kmg]i?b)$")
+SUFFIX = re.compile(r"_(sec|seconds|ms|minutes|hours|days|bytes|[kmg]i?b|wanted|enabled)$")
 
 
 def references(text: str) -> set[str]:
@@ -56,11 +56,18 @@ class Catalog:
     def _undeclared(self) -> set[str]:
         """Other names that may be variables. Those without an underscore are mostly prose, so they are left out."""
         mentioned = {name for name in NAME.findall(self._tasks) if "_" in name}
-        return mentioned | self._optional | {name for name, _ in KEY.findall(self._tasks)}
+        unprefixed = {name.partition("_")[2] for name in self.settings}  # such as a template's local ssh_port
+        return (mentioned - unprefixed) | self._optional | {name for name, _ in KEY.findall(self._tasks)}
 
     @cached_property
     def _in_expressions(self) -> set[str]:
         return references(self._tasks)
+
+    @cached_property
+    def _computed(self) -> set[str]:
+        """Settings with a derived default. An operator usually means the one that they are derived from."""
+        source = _source("playbooks/group_vars/*.yml", "roles/*/defaults/main.yml")
+        return {name for name, value in KEY.findall(source) if references(value)}
 
     def knows(self, name: str) -> bool:
         return name in self.settings or ("_" in name and bool(self.derived_from(name))) or name in self._undeclared
@@ -74,9 +81,10 @@ class Catalog:
 
     def intended(self, name: str) -> str:
         """The setting that `name` probably means: with its role's prefix, in another unit, or correctly spelt."""
-        stem = UNIT.sub("", name.lower().removeprefix("holdfast_"))
-        same = [one for one in self.settings if f"_{UNIT.sub('', one)}".endswith(f"_{stem}")]
-        if len(same) == 1:
-            return same[0]
+        stem = SUFFIX.sub("", name.lower().removeprefix("holdfast_"))
+        same = [one for one in self.settings if f"_{SUFFIX.sub('', one)}".endswith(f"_{stem}")]
+        same = [one for one in same if one not in self._computed] or same
+        if 1 <= len(same) <= 2:
+            return " or ".join(sorted(same))
         secrets = {one for sources in self.defaults.values() for one in sources if one.startswith("vault_")}
         return nearest(name, self.settings | secrets | {one for one in self._optional if "_" in one})
