@@ -17,7 +17,7 @@ from .files import replace
 from .history import Run, cross_checked, runs
 from .index_page import index_page
 from .measure import measure
-from .period import has_findings, summarize, utc_day
+from .period import Json, has_findings, summarize, utc_day
 from .period_page import findings, omissions, period_page
 from .selection import left_out
 from .textfile import textfile
@@ -77,7 +77,7 @@ def _period(arguments: argparse.Namespace) -> int:
     omitted = left_out(history, [name for name in (arguments.inventory, *arguments.alias) if name], arguments.address)
     history = [run for run in history if run.name not in omitted]
     source = f"Holdfast inventory {arguments.inventory}" if arguments.inventory else f"Only the records in {root}"
-    report = {"source": source} | summarize(history, first, last, arguments.unreachable, now)
+    report: Json = {"source": source} | summarize(history, first, last, arguments.unreachable, now)
     report["left_out"] = [{"run": name, "reason": reason} for name, reason in omitted.items()]
     page, data = (arguments.out / f"recovery-{first}-{last}.{suffix}" for suffix in ("html", "json"))
     _write(page, period_page(report, history))
