@@ -14,6 +14,7 @@ Record = dict[str, Any]
 Variables = Mapping[str, Any]
 REDIS_PORT = 6379
 PLACEMENT = ("ansible_host", "address", "public_address", "private_network", "zone", "node_number", "region")
+NO_ZONES = "No host is in the group zones with a zone set. Add one per zone, for example with zone=a."
 BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
 
 
@@ -102,7 +103,7 @@ class Topology:
     def _hosts(self) -> dict[str, Record]:
         if not any("zone" in self._placement(name) for name in self._members("zones")):
             # Undefined rather than an error, so that roles can fall back to a default where an inventory has no topology at all.
-            AnsibleUndefined(hint="No host is in the group zones with a zone set. Add one per zone, for example with zone=a.").trip()
+            AnsibleUndefined(hint=NO_ZONES).trip()
         if not self.groups.get("operations"):
             raise AnsibleError("The inventory has no group operations. Add it with one host for the registry; a zone's host will do.")
         hosts = {}
@@ -258,6 +259,8 @@ class Topology:
 
     def edge_port(self, mode: str) -> int:
         """The edges' port for `cp` or `ap`. An inventory may set it for the zones alone, but other hosts need it too."""
+        if not self.groups.get("zones"):
+            AnsibleUndefined(hint=NO_ZONES).trip()
         return int(self.hostvars[self.groups["zones"][0]][f"edge_{mode}_port"])
 
     def edge_urls(self, edges: Sequence[Variables], **ports: int) -> list[Record]:

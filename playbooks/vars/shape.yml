@@ -22,7 +22,7 @@ shape_notifies: >-
   {{ hostvars[monitors_there | first].monitoring_receivers | default([], true) | length > 0 if monitors_there else exporters_monitors | length > 0 }}
 shape_notify_fix: "{{ 'Set' if monitors_there else 'Put a host into the group monitors, and set' }} monitoring_receivers."
 shape_ports_differ: >-
-  {{ groups.zones | map('extract', hostvars, 'verify_edge_ports') | unique | length > 1 }}
+  {{ groups.zones | default([]) | map('extract', hostvars, 'verify_edge_ports') | unique | length > 1 }}
 shape_advice: >-
   {{ (['Set these inventory variables, so that reordering the hosts or renaming the directory changes nothing:'] + shape_unpinned if shape_unpinned else [])
      + (['The CA is only on this machine. To share it through Git: holdfast-deploy move-state -i ' ~ inventory_dir | quote]
