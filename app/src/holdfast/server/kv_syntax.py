@@ -1,6 +1,6 @@
-"""Parses the query strings and conditional headers of /v1/kv. Pure; every function raises BadRequest with the cause.
+"""Parses the query strings and conditional headers of /v1/kv. Pure; bad input raises BadRequest with the cause.
 
-Unlike /read and /write, nothing is ignored here: a misspelled ``ttl`` would store a key that never expires.
+Unlike /read and /write, no parameter is ignored: a misspelled ``ttl`` would store a key that never expires.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ _VERSION = re.compile(VERSION_ETAG)
 _ETAGS, _ONE_ETAG = re.compile(ETAGS), re.compile(_ETAG)
 _TTL = re.compile(r"[0-9]{1,9}(\.[0-9]{1,30})?")
 _LIMIT = re.compile(r"[0-9]{1,3}")
+_WAIT = re.compile(r'(?:^|,)[ \t]*wait[ \t]*=[ \t]*("?)([0-9]{1,18})\1[ \t]*(?:[,;]|$)', re.I)
 
 
 class ListQuery(NamedTuple):
@@ -87,6 +88,12 @@ def etags(name: str, text: str | None) -> list[str] | None:
     if not _ETAGS.fullmatch(text):
         raise BadRequest(f'{name} is malformed: give * or an ETag with its double quotes, as in {name}: "<version>"')
     return _ONE_ETAG.findall(text) or ["*"]
+
+
+def wait_seconds(prefer: str) -> int:
+    """The wait that a Prefer header asks for, or 0. As RFC 7240 requires, anything else in it is ignored."""
+    found = _WAIT.search(prefer)
+    return int(found[2]) if found else 0
 
 
 def condition(if_match: str | None, if_none_match: str | None) -> Condition:

@@ -11,6 +11,7 @@ from ..listing import PAGE_KEYS
 from ..tfstate.record import LOCK_FIELDS
 from . import routes
 from .kv_syntax import ETAGS, MAX_TTL_SEC, VERSION_ETAG
+from .waiters import MAX_WAIT_SEC
 
 _KEY = {
     "name": "key",
@@ -90,6 +91,10 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
         _optional("header", "If-None-Match", _matching(ETAGS), "answer 304 if the key has one of these ETags"),
         _optional("header", "If-Match", _matching(ETAGS), "answer 412 unless the key has one of these ETags"),
     ]
+    if mode == "cp":
+        wait = f"wait=SECONDS holds back a 304, or a 404 without If-None-Match, for at most {MAX_WAIT_SEC} seconds"
+        reading.append(_optional("header", "Prefer", text, wait))
+        headers |= {"Preference-Applied": {"schema": text, "description": "present if the request was held"}}
     read = {
         "200": {"description": "the value", "headers": headers, "content": raw},
         "304": {"description": "not modified", "headers": headers},

@@ -51,6 +51,7 @@ from .responses import Found, Response, default_headers, failed, json_response
 from .routes import KV, READ, TFSTATE, WRITE
 from .runtime import Runtime
 from .unsupported import refuse_headers, refuse_unsupported
+from .waiters import MAX_WAIT_SEC, Waiter, Waiters
 
 #: The routes whose key is a single segment, and which take no conditions.
 _TEXT_ROUTES = (READ, WRITE)
@@ -69,6 +70,7 @@ class _Context:
     needs: int = 0
     ended: bool = False
     leased: bool = False
+    waiter: Waiter | None = None
 
 
 class _Busy(Exception):
@@ -123,6 +125,7 @@ class Operations:
             lambda: {"transfers": self.transfers.used / max(share, 1), "work": self._work.used / max(share, 1)},
         )
         self._output = logs.output()
+        self._waiters = Waiters(runtime)
         runtime.metrics.computed(
             "app_requests_running", "Operations in progress in this worker.", lambda: float(self._slots.held)
         )
@@ -151,6 +154,9 @@ class Operations:
         context.ended = True
         if context.needs:
             self._work.release(context)
+        if (waiter := context.waiter) and waiter.idle_sec is not None:
+            response.headers.append(("Preference-Applied", f"wait={waiter.seconds}"))
+            started += waiter.idle_sec  # waiting is not latency, and would fire SlowRequests
         self._runtime.metrics.request(request.operation, code, time.perf_counter() - started)
         self._audit(request, context, code, response.status)
         return response
@@ -183,6 +189,8 @@ class Operations:
         if route is TFSTATE:
             return self._tfstate(request, context, key)
         if operation == "read":
+            if (prefer := request.header("prefer")) and route is KV and self._mode == "cp":
+                return self._long_poll(request, context, key, kv_syntax.wait_seconds(prefer))
             read = self._get if route is KV else self._read
             return self._read_within_budget(request, context, partial(read, request, key))
         value = self._value(request, context)
@@ -190,6 +198,36 @@ class Operations:
             return self._write_v1(request, context, key, value)
         refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
         return self._write(request, context, key, value)
+
+    def _long_poll(self, request: Request, context: _Context, key: str, seconds: int) -> Response:
+        """Read a key, but hold back a 304, or a 404 if there is no If-None-Match, for up to ``seconds``.
+
+        The response is that of the latest quorum read. It was made during the request, so it is linearizable.
+        """
+        etags = kv_syntax.etags("If-None-Match", request.header("if-none-match"))
+        latest: Response | NotFound
+
+        def read() -> bool:
+            """Update ``latest``, and return whether it ends the wait."""
+            nonlocal latest
+            auth.require_prefix(auth.require(self.tokens.identify(request.header("authorization")), "read"), key)
+            self._require_lease(context)
+            try:
+                latest = self._read_within_budget(request, context, partial(self._get, request, key))
+            except NotFound as missing:
+                latest = missing
+            if latest.status != (404 if etags is None else 304):
+                return True
+            self._work.release(context)
+            self.transfers.release(request.connection)
+            return False
+
+        if not read() and seconds and request.header("if-match") is None:
+            context.waiter = Waiter(key, etags, min(seconds, MAX_WAIT_SEC))
+            self._waiters.hold(context.waiter, read)
+        if isinstance(latest, NotFound):
+            raise latest
+        return latest
 
     def _tfstate(self, request: Request, context: _Context, key: str) -> Response:
         cp = self._runtime.cp
