@@ -38,6 +38,7 @@ class Service(Cluster):
         for name in self.nodes:
             self.run("replicate", "ap", name, DATA_FORMAT="2")
         apps = {mode: self.run("serve", mode, DATA_FORMAT="2", NETWORK_TIMEOUT_SEC="5") for mode in ("cp", "ap")}
+        self.cp = apps["cp"]
         self.urls = {mode: f"http://127.0.0.1:{app.port}" for mode, app in apps.items()}
         for app in apps.values():
             wait_for("the index", lambda app=app: app.request("GET", "/v1/kv").status == 200)

@@ -1,11 +1,11 @@
-"""The contracts of `lock` and `update` while requests and responses are lost, delayed and reordered."""
+"""The contracts of `lock`, `update` and `watch` while requests and responses are lost, delayed and reordered."""
 
 import contextlib
 
 import pytest
 from greenlet import getcurrent
 from holdfast_client import HoldfastError, LockBusy, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
-from virtual_network import World
+from virtual_network import Key, World
 
 SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(3_000, marks=pytest.mark.long)])
 
@@ -115,11 +115,50 @@ def test_acquire_keeps_waiting_until_a_rate_limit_ends(monkeypatch):
     assert world.calls[0].result == world.key.version
 
 
-def test_three_lock_contenders_stay_within_the_lowest_default_rate_limit(monkeypatch):
+@pytest.mark.parametrize("fault", ["", "lost request"])
+def test_a_waiter_gets_the_lock_at_once_after_a_long_wait(monkeypatch, fault):
+    world, faults = World(monkeypatch), iter([fault])
+    world.holds, world.fault = True, lambda: next(faults, "")
+    world.key = Key(b"another holder", "0", expires=97)
+    world.run(lambda: world.call(world.client().lock("k", ttl=30).acquire))
+    assert world.calls[0].result == world.key.version and world.now < 97.5 and world.requests < 15
+
+
+@pytest.mark.parametrize(("holds", "delay", "requests"), [(True, 0.5, 400), (False, 5.5, 1000)])
+def test_a_watch_is_prompt_and_stays_within_the_lowest_default_rate_limit(monkeypatch, holds, delay, requests):
     world = World(monkeypatch)
+    world.holds, world.key = holds, Key(b"v", "0", expires=1234)
+    world.run(lambda: world.call(lambda: [(entry, world.now) for entry in world.client().watch("k", 3600)]))
+    (first, _), (second, noticed) = world.calls[0].result
+    assert (first.value, second) == (b"v", None) and noticed < 1234 + delay
+    assert 3600 <= world.now < 3601 and world.requests < requests
+
+
+@SEEDS
+def test_a_watch_never_goes_backwards_and_ends_on_the_latest_value(seeds):
+    def workload(world):
+        def write():
+            while world.now < 30:
+                world.call(world.client(timeout=1).put, "k", "v")
+                world.sleep(world.random.uniform(0, 8))
+
+        def follow():
+            entries = world.call(list, world.client(timeout=3600).watch("k", 60)).result
+            versions = [entry.version if entry else "" for entry in entries]
+            assert versions == sorted(set(versions)) and versions[-1] == world.key.version
+
+        world.run(write, follow)
+
+    assert simulate(workload, seeds) >= {list, str, OutcomeUnknown}
+
+
+@pytest.mark.parametrize(("holds", "poll"), [(False, None), (True, 15)])
+def test_three_polling_contenders_stay_within_the_lowest_default_rate_limit(monkeypatch, holds, poll):
+    world = World(monkeypatch)
+    world.holds = holds
 
     def replica():
-        lock = world.client().lock("k", ttl=30, wait=3600)
+        lock = world.client().lock("k", ttl=30, wait=3600, poll=poll)
         world.call(lock.acquire)
         while world.now < 3600:
             assert world.requests <= (100 if world.now < 61 else 1000)

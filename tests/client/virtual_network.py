@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from greenlet import getcurrent, greenlet
-from holdfast_client import Client, HoldfastError, OutcomeUnknown, Unavailable, client, endpoint, lock, transport
+from holdfast_client import Client, HoldfastError, OutcomeUnknown, Unavailable, client, endpoint, lock, transport, waiting
 
 FAULTS = ("refused", "503", "429", "504", "lost request", "late request", "lost response", "late response")
 
@@ -52,11 +52,13 @@ class World:
     def __init__(self, monkeypatch: pytest.MonkeyPatch, seed: int = 0, fault_rate: float = 0.0) -> None:
         self.random, self.now, self.key, self.requests = random.Random(seed), 0.0, Key(), 0
         self.fault = lambda: self.random.choice(FAULTS) if self.random.random() < fault_rate else ""
+        #: Whether the service holds long polls. Older releases do not.
+        self.holds = bool(seed % 2)
         self.calls: list[Call] = []
         self._current: dict[greenlet, Call] = {}
         self._events: list[tuple[float, int, Callable[[], object]]] = []
         self._numbers, self._scheduler = itertools.count(1), getcurrent()
-        for module in (client, lock, transport):
+        for module in (client, lock, transport, waiting):
             monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self.sleep))
         monkeypatch.setattr(random, "uniform", self.random.uniform)
         monkeypatch.setattr(transport.ssl, "create_default_context", lambda cafile: None)
@@ -100,22 +102,39 @@ class World:
             raise Unavailable(fault)
         if fault in ("503", "429"):
             return response(int(fault), {"error": {"code": "fenced" if fault == "503" else "rate_limited"}}, {"Retry-After": "7"})
+        held_for = 0 if fault == "lost request" else self._hold(headers)
+        patience = min(timeouts) - held_for
         outward = self.random.uniform(0, 20 if fault in ("late request", "504") else 0.02)
         round_trip = outward + self.random.uniform(0, 7 if fault == "late response" else 0.02)
         if fault != "lost request":
             self._schedule(outward, lambda: responses.append(self._apply(call, method, target, body, headers)))
         if fault == "504":
             return response(504, {"error": {"code": "outcome_unknown"}})
-        if fault.startswith("lost") or round_trip > min(timeouts):
-            self.sleep(min(timeouts))
+        if fault.startswith("lost") or round_trip > patience:
+            self.sleep(patience)
             raise OutcomeUnknown(fault) from TimeoutError()
         self.sleep(round_trip)
+        if held_for:
+            responses[0].headers["Preference-Applied"] = headers["Prefer"]
         return responses[0]
+
+    def _hold(self, headers: Mapping[str, str]) -> float:
+        """Hold a long poll while its key is unchanged, and return for how many seconds."""
+        started, seconds = self.now, int(headers.get("Prefer", "0").removeprefix("wait="))
+        while self.holds and self.now + 0.1 < started + seconds and self._unchanged(headers):
+            self.sleep(0.25)
+        return self.now - started
+
+    def _unchanged(self, headers: Mapping[str, str]) -> bool:
+        matching = ("*", f'"{self.key.version}"') if self.now < self.key.expires else (None,)
+        return headers.get("If-None-Match") in matching
 
     def _apply(self, call: Call, method: str, target: str, body: bytes, headers: Mapping[str, str]) -> endpoint.Response:
         key = self.key
         etag = f'"{key.version}"' if self.now < key.expires else ""
         if method == "GET":
+            if etag and self._unchanged(headers):
+                return response(304, b"", {"ETag": etag})
             return response(200, key.value, {"ETag": etag}) if etag else response(404, {"reason": "no_key"})
         if headers.get("If-Match", etag) != etag or (etag and "If-None-Match" in headers):
             return response(412, {})

@@ -12,7 +12,11 @@ from .transport import DEFAULT_TIMEOUT_SECONDS
 
 EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file; 3 refused by the service;
 4 unavailable; 5 a write's outcome is unknown; 6 an import skipped keys"""
+LOCK_EXIT_CODES = """The command gets the fencing token in HOLDFAST_FENCING_TOKEN. exit codes: the command's own;
+75 busy; 69 unavailable; 79 the lock was lost; 126 or 127 cannot run the command; 2 invalid arguments; 3 refused"""
 MAX_WORKERS = 256
+#: A shorter lease leaves no time to stop a command. The longest is the service's limit.
+MIN_LEASE_SECONDS, MAX_LEASE_SECONDS = 1, 315_360_000
 
 
 class _Parser(argparse.ArgumentParser):
@@ -25,7 +29,13 @@ class _Parser(argparse.ArgumentParser):
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parse and validate the arguments. Raises ValueError, or exits on errors that argparse detects."""
+    program: Sequence[str] = []
+    if "--" in words and words[0] == "lock":  # argparse would drop a later -- from the command
+        words, program = words[: words.index("--")], words[words.index("--") + 1 :]
     given, extra = _parser().parse_known_args(words)
+    if given.command == "lock":
+        given.program = program
+        _check_lock(given)
     if extra:
         option = re.match(r"--[a-z-]+(?==|$)|-[a-zA-Z]", extra[0])
         cause = f"unknown option {option[0]}" if option else "too many arguments"
@@ -33,6 +43,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if not 0 < given.timeout < float("inf"):
         raise ValueError("--timeout must be a positive number of seconds")
     given.url = ",".join(given.url) if given.url else os.environ.get("HOLDFAST_URL")
+    if not getattr(given, "wait", 0) >= 0:
+        raise ValueError("--wait must be 0 or more seconds, or inf")
     if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
         raise ValueError("--url mixes CP (port 5001) and AP (port 5002), which have separate keys. Give the edges of one mode")
     if given.command in ("export", "import"):
@@ -52,6 +64,15 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         if given.value and "--" not in words:
             _check_value(given.value)
     return given
+
+
+def _check_lock(given: argparse.Namespace) -> None:
+    if not given.program:
+        raise ValueError("no command. Put it after --, as in: holdfast-client lock KEY -- COMMAND")
+    if not MIN_LEASE_SECONDS <= given.ttl <= MAX_LEASE_SECONDS:
+        raise ValueError(f"--ttl must be from {MIN_LEASE_SECONDS} to {MAX_LEASE_SECONDS} seconds")
+    if not 0 <= given.hold_at_least <= MAX_LEASE_SECONDS:
+        raise ValueError(f"--hold-at-least must be from 0 to {MAX_LEASE_SECONDS} seconds")
 
 
 def _check_export_file(name: str) -> None:
@@ -78,7 +99,7 @@ def _version(text: str) -> str:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = _Parser("holdfast-client", description="Read, write, export and import Holdfast's keys.", epilog=EXIT_CODES)
+    parser = _Parser("holdfast-client", description="Read, write, lock, export and import Holdfast's keys.", epilog=EXIT_CODES)
     with contextlib.suppress(metadata.PackageNotFoundError):
         parser.add_argument("--version", action="version", version=f"%(prog)s {metadata.version('holdfast-client')}")
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
@@ -94,6 +115,14 @@ def _parser() -> argparse.ArgumentParser:
     for one in (get, put, delete):
         one.add_argument("key")
     get.add_argument("--print-version", action="store_true", help="print the version instead of the value")
+    get.add_argument("--if-not-version", type=_version, metavar="VERSION", help="only if the key has another version")
+    get.add_argument(
+        "--wait",
+        type=float,
+        default=0,
+        metavar="SECONDS",
+        help="wait for the key to exist or, with --if-not-version, to change; inf for no limit; needs CP",
+    )
     # With nargs="?", older versions of argparse refuse a value that follows an option.
     put.add_argument("value", metavar="[value]", help="default: standard input").required = False
     put.add_argument("--ttl", type=float, metavar="SECONDS", help="let the key expire")
@@ -111,6 +140,15 @@ def _parser() -> argparse.ArgumentParser:
     load.add_argument("--workers", type=int, default=16, metavar="N", help="parallel requests; default: 16")
     for one in (export, load):
         one.add_argument("--prefix", action="append", default=[], help="only the keys that start with this; not a pattern")
+    lock = command("lock", "run a command while holding a lock; needs CP")
+    lock.usage, lock.epilog = "%(prog)s [options] key -- COMMAND [ARGUMENT ...]", LOCK_EXIT_CODES
+    lock.add_argument("key")
+    for option, default, text in [
+        ("--ttl", 60, "the lease, which is renewed while the command runs; default: %(default)s"),
+        ("--wait", float("inf"), "how long to wait for a busy lock; default: no limit"),
+        ("--hold-at-least", 0, "leave the lock taken until this long after the command's start"),
+    ]:
+        lock.add_argument(option, type=float, default=default, metavar="SECONDS", help=text)
     for one in commands.choices.values():
         group, setting = one.add_argument_group("connection"), os.environ.get
         group.add_argument("--url", action="append", help="edges, repeated or separated by commas; default: HOLDFAST_URL")

@@ -1,10 +1,11 @@
-"""The public client: the basic operations, and those built on conditional writes."""
+"""The public client: the basic operations, and those built on conditional requests."""
 
+import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from datetime import timedelta
 
-from . import parameters
+from . import parameters, waiting
 from .errors import ConditionFailed
 from .keyspace import Entry as Entry  # pickles of earlier releases name this module
 from .keyspace import Keyspace
@@ -45,11 +46,21 @@ class Client(Keyspace):
             conflicts += 1
             time.sleep(backoff(min(conflicts, 5)))
 
+    def watch(self, key: str, wait: float | timedelta | None = None) -> Iterator[Entry | None]:
+        """Yield the key's entry, or None if it is absent: first at once, and then whenever it has changed. Needs CP.
+
+        Each item is a linearizable read, so changes in quick succession may be skipped. The iteration ends after `wait`
+        seconds, by default never. It raises the same errors as `get`.
+        """
+        parameters.key(key)
+        return waiting.watch(self, key, math.inf if wait is None else parameters.seconds("wait", wait))
+
     def lock(
         self, key: str, ttl: float | timedelta, wait: float | timedelta | None = None, *, poll: float | timedelta | None = None
     ) -> Lock:
         """Return a lock with a lease of `ttl` seconds, for use in a `with` statement. Needs CP.
 
-        `wait` limits the seconds spent acquiring it, and `poll` limits the seconds between attempts.
+        `wait` limits the seconds spent acquiring it. With `poll`, a waiter makes no long polls, and pauses for up to
+        that many seconds between attempts.
         """
         return Lock(self, key, ttl, wait, poll=poll)

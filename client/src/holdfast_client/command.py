@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO
 
-from . import export_file, redis_source, redis_url, signals, transfer
+from . import export_file, lock_command, redis_source, redis_url, signals, transfer
 from .arguments import parse
 from .client import Client
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, Refused
@@ -31,7 +31,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         given = parse(sys.argv[1:] if arguments is None else arguments)
         if not sys.stdout:
             raise ValueError("standard output is closed. Redirect it to /dev/null instead")
-        run = {"get": _get, "put": _put, "delete": _delete, "list": _list, "export": _export, "import": _import}[given.command]
+        commands = {"get": _get, "put": _put, "delete": _delete, "list": _list, "export": _export, "import": _import}
+        run = (commands | {"lock": lock_command.run})[given.command]
         with _client(given) as client:
             code = run(client, given)
         sys.stdout.flush()
@@ -77,7 +78,13 @@ def _stdin() -> IO[bytes]:
 
 
 def _get(client: Client, given: argparse.Namespace) -> int:
-    entry = client.get(given.key)
+    entry, known = None, given.if_not_version or None
+    for entry in client.watch(given.key, given.wait) if given.wait else [client.get(given.key)]:
+        if (entry.version if entry else None) != known:
+            break
+    if entry and entry.version == known:
+        say(f"holdfast-client: the key {given.key!r} has not changed")
+        return ABSENT
     if entry is None:
         say(f"holdfast-client: there is no key {given.key!r}")
         return ABSENT

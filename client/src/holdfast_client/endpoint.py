@@ -51,7 +51,12 @@ class Response:
     def edge_failed(self) -> bool:
         """Whether the response shows that the server could not serve the request, or is not a Holdfast edge."""
         foreign = self.headers.get_content_type() not in ("application/json", "application/octet-stream")
-        return self.status >= 500 or self.status == 408 or foreign
+        return self.status >= 500 or self.status == 408 or (foreign and self.status != 304)  # a 304 has no type
+
+    @property
+    def held(self) -> bool:
+        """Whether the service held this long poll. An older, draining or crowded instance answers at once."""
+        return "Preference-Applied" in self.headers
 
 
 @dataclass

@@ -33,6 +33,19 @@ class Entry:
     read_your_writes: bool | None = None
 
 
+def entry_of(key: str, response: Response) -> Entry | None:
+    """Convert the 200 or 404 of a read."""
+    if response.status == 404:
+        return None
+    headers = response.headers
+    if "ETag" not in headers:
+        raise Refused("the response has no ETag: the address is not Holdfast's, or a proxy removed it")
+    expires = int(headers["Holdfast-Expires"]) if "Holdfast-Expires" in headers else None
+    honoured = {"true": True, "false": False}.get(headers.get("Holdfast-Read-Your-Writes", ""))
+    version = headers["ETag"].removeprefix("W/").strip('"')  # a compressing proxy adds W/ to the ETag
+    return Entry(key, response.body, version, expires, headers.get("Holdfast-Stale") == "true", honoured)
+
+
 class Keyspace:
     """The part of Client that maps directly to HTTP requests."""
 
@@ -79,16 +92,7 @@ class Keyspace:
         return self._get(key, {})
 
     def _get(self, key: str, condition: dict[str, str]) -> Entry | None:
-        response = self._request("GET", key, "", None, condition, repeatable=True)
-        if response.status == 404:
-            return None
-        headers = response.headers
-        if "ETag" not in headers:
-            raise Refused("the response has no ETag: the address is not Holdfast's, or a proxy removed it")
-        expires = int(headers["Holdfast-Expires"]) if "Holdfast-Expires" in headers else None
-        honoured = {"true": True, "false": False}.get(headers.get("Holdfast-Read-Your-Writes", ""))
-        version = headers["ETag"].removeprefix("W/").strip('"')  # a compressing proxy adds W/ to the ETag
-        return Entry(key, response.body, version, expires, headers.get("Holdfast-Stale") == "true", honoured)
+        return entry_of(key, self._request("GET", key, "", None, condition, repeatable=True))
 
     def put(
         self,

@@ -9,7 +9,6 @@ import contextlib
 import logging
 import math
 import os
-import random
 import secrets
 import socket
 import threading
@@ -19,15 +18,14 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Self
 
-from . import parameters
+from . import keeper, parameters, waiting
 from .errors import ConditionFailed, HoldfastError, LockBusy, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
 from .holders import Holders, Lease
-from .keyspace import Keyspace
+from .keyspace import Keyspace, entry_of
 from .transport import MAX_BACKOFF_SECONDS
 
-#: The range of pauses between attempts to acquire. At the longest pause, a holder and two waiters stay below the default rate limit of
-#: 1,000 requests an hour.
-MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.05, 15.0
+#: The longest pause between polls. With it, a holder and two waiters stay below a rate limit of 1,000 requests an hour.
+MAX_POLL_SECONDS = 15.0
 #: Even if `wait` is nearly over, a request gets MIN_REQUEST_SECONDS, enough to skip a dead edge. In total, requests may overrun `wait` by
 #: OVERRUN_SECONDS.
 MIN_REQUEST_SECONDS, OVERRUN_SECONDS = 3.0, 6.0
@@ -53,6 +51,9 @@ class _Call:
     lease: Lease
     #: Whether it has sent a write that was applied, or may be.
     wrote: bool = False
+    #: While acquiring: the version last read with another holder's value, and whether the latest long poll was held.
+    other_version: str = ""
+    waited: bool = False
 
 
 class Lock:
@@ -80,6 +81,7 @@ class Lock:
         self._poll = min(max(self.ttl / 2, 1.0), MAX_POLL_SECONDS) if poll is None else parameters.seconds("poll", poll)
         if poll is not None and not self._poll > 0:
             raise ValueError("poll must be a positive number of seconds")
+        self._long_polls = poll is None
         self._holders = Holders()
 
     def __enter__(self) -> Self:
@@ -178,8 +180,8 @@ class Lock:
             raise
 
     def _wait_for_grant(self, call: _Call) -> str:
-        started, first = time.monotonic(), True
-        deadline, timed_out = started + self._wait, f"the lock {self._name} was not acquired within {self._wait} s"
+        polling_since, first = time.monotonic(), True
+        deadline, timed_out = polling_since + self._wait, f"the lock {self._name} was not acquired within {self._wait} s"
         while True:
             limited: RateLimited | None = None
             try:
@@ -201,16 +203,27 @@ class Lock:
                 failure = LockRateLimited(f"{timed_out}: {limited}", limited.code)
                 failure.retry_after, failure.limits = limited.retry_after, limited.limits
                 raise failure
-            pause = random.uniform(0.75, 1) * min(max((now - started) / 2, MIN_POLL_SECONDS), self._poll)  # noqa: S311 - jitter
+            if call.waited:
+                polling_since = now
+            pause = 0 if call.waited else waiting.poll_pause(now - polling_since, self._poll)
             time.sleep(min(deadline - now, pause + (limited.retry_after if limited else 0)))
 
     def _take_if_free(self, call: _Call, deadline: float) -> str:
         """Read the key, and take the lock unless another client holds it. Return the new version, or "".
 
-        Polling uses reads because a failed read, unlike a failed write, has no unknown outcome.
+        Waiting uses reads because a failed read, unlike a failed write, has no unknown outcome.
         """
-        entry = self._until(deadline).get(self.key)
+        response = None
+        if self._long_polls and (call.other_version or not call.wrote):
+            # * sleeps through the holder's renewals. After an unconfirmed attempt, any new version may be our own.
+            condition = {"If-None-Match": f'"{call.other_version}"' if call.wrote else "*"}
+            response = waiting.long_poll(self._until(deadline), self.key, condition, deadline - time.monotonic())
+        call.waited = bool(response and response.held)
+        if response and response.status == 304:
+            return ""
+        entry = entry_of(self.key, response) if response else self._until(deadline).get(self.key)
         if entry and entry.value != call.lease.value:
+            call.other_version = entry.version
             return ""
         # If the key exists, our own unconfirmed attempt created it. That lease began at an unknown time, so renew it.
         return self._put(call, self._until(deadline), entry.version if entry else None)
@@ -222,7 +235,7 @@ class Lock:
 
     def _put(self, call: _Call, client: Keyspace, version: str | None) -> str:
         """Create or renew the lock's key. Return the new version, or "" unless the write was confirmed before its lease ran out."""
-        ends = time.monotonic() + self.ttl
+        ends = _lease_clock() + self.ttl
         call.lease.ends = min(call.lease.ends, ends)  # the caller may have lowered the ttl
         try:
             version = client.put(self.key, call.lease.value, ttl=self.ttl, if_version=version, if_absent=version is None)
@@ -233,7 +246,7 @@ class Lock:
                 raise
             version = None
         call.wrote = True
-        if not version or time.monotonic() >= ends:
+        if not version or _lease_clock() >= ends:
             return ""
         call.lease.ends = ends
         return version
@@ -245,8 +258,13 @@ class Lock:
         return entry.version if entry and (entry.version == confirmed or entry.value == lease.value) else ""
 
 
+def _lease_clock() -> float:
+    """Seconds on a clock that runs while the machine is suspended, which `time.monotonic` does only on Windows."""
+    return keeper.now() if hasattr(time, "clock_gettime") else time.monotonic()
+
+
 def _remaining(lease: Lease) -> float:
-    return max(0.0, lease.ends - time.monotonic()) if lease.held else 0.0
+    return max(0.0, lease.ends - _lease_clock()) if lease.held else 0.0
 
 
 def _unique_value() -> bytes:

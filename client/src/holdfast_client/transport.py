@@ -30,6 +30,8 @@ class Options:
     timeout: float
     wait_out_rate_limit: bool = True
     stop: threading.Event | None = None
+    #: For a long poll: the seconds for which the service may hold it. It gets that much longer, and only one attempt.
+    hold: int = 0
 
 
 class Transport:
@@ -49,7 +51,7 @@ class Transport:
     def request(
         self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], options: Options, repeatable: bool
     ) -> Response:
-        """Send a request with retries, and return a successful response or the 404 of a missing key.
+        """Send a request with retries, and return a successful response, a conditional read's 304, or the 404 of a missing key.
 
         Any other result raises a HoldfastError. `repeatable` allows a retry even if the request may already have been applied.
         """
@@ -57,15 +59,17 @@ class Transport:
         unknown: OutcomeUnknown | None = None
         failures: dict[str, HoldfastError] = {}
         number, attempts = self._preferred, 0
-        allowances = [RESPONSE_SECONDS + len(body or b"") / UPLOAD_BYTES_PER_SECOND] * count
+        allowances = [options.hold + RESPONSE_SECONDS + len(body or b"") / UPLOAD_BYTES_PER_SECOND] * count
         while True:
             endpoint, attempts = self._endpoints[number], attempts + 1
             pause = 0.0 if attempts % count else backoff(attempts // count)
             try:
-                seconds = max(deadline - time.monotonic(), 1.0)
+                seconds = options.hold + max(deadline - time.monotonic(), 1.0)
                 response = endpoint.send(method, target, body, {**headers, **self._authorization}, seconds, allowances[number])
                 if response.edge_failed:  # send later requests to the next edge, even if this request is not retried
                     self._preferred = (number + 1) % count
+                if response.status == 304 and method == "GET" and "If-None-Match" in headers:
+                    return response
                 return _checked(response, endpoint.url)
             except RateLimited as error:
                 if not (options.wait_out_rate_limit or unknown):
@@ -87,7 +91,8 @@ class Transport:
             if len(failures) == count and all(each.code == "certificate" for each in failures.values()):
                 raise unknown or Refused(f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code)
             misconfigured = len(failures) == count and all(each.code in ("certificate", "scheme") for each in failures.values())
-            if misconfigured or time.monotonic() + pause >= deadline or (options.stop and options.stop.wait(pause)):
+            exhausted = options.hold or time.monotonic() + pause >= deadline
+            if misconfigured or exhausted or (options.stop and options.stop.wait(pause)):
                 summary = Unavailable("; ".join(map(str, failures.values())), last.code, last.reason)
                 raise unknown or (last if isinstance(last, RateLimited) else summary)
             if not options.stop:

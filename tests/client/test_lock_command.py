@@ -1,0 +1,212 @@
+"""`holdfast-client lock KEY -- COMMAND`, with real processes and the real service."""
+
+import contextlib
+import os
+import select
+import shlex
+import signal
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from holdfast_client import keeper, lock_command
+from local_servers import free_port, until
+
+LOCK = [sys.executable, "-m", "holdfast_client", "lock"]
+BUSY, UNAVAILABLE, LOST = 75, 69, 79
+#: Prints its pid. Its grandchild ignores SIGTERM, is in another process group, and holds a file lock while it lives.
+STUBBORN = """timeout 120 flock running sh -c "trap '' TERM; echo $$; sleep 120"; true"""
+#: Fails while that grandchild lives.
+ALONE = "flock --nonblock running true"
+
+
+@pytest.fixture
+def key(request):
+    return f"commands/{request.node.name}"
+
+
+@pytest.fixture
+def start(service, key, tmp_path):
+    """Starts a shell script under the lock, without a terminal."""
+
+    def run(script, *options, **connection):
+        process = subprocess.Popen(
+            [*LOCK, key, *options, "--", "sh", "-c", script],
+            env=service.environment(**connection),
+            cwd=tmp_path,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
+        )
+        cleanup.callback(cleanup.enter_context(process).kill)
+        return process
+
+    with contextlib.ExitStack() as cleanup:
+        yield run
+
+
+def test_the_command_gets_its_arguments_input_and_token_and_returns_its_code(service, key):
+    script = 'cat; echo "$@" "$HOLDFAST_FENCING_TOKEN"; exit 42'
+    done = service.command("lock", key, "--", "sh", "-c", script, "sh", "--", "--ttl", stdin=b"input ")
+    *words, token = done.stdout.decode().split()
+    assert (done.returncode, words, done.stderr) == (42, ["input", "--", "--ttl"], b"")
+    with service.client().lock(key, ttl=60, wait=0) as successor:
+        assert len(token) == len(successor.token) and token < successor.token
+
+
+@pytest.mark.parametrize(
+    ("words", "code"),
+    [
+        *((words, 2) for words in ("", "--", "touch ran", "extra -- touch ran", "--wait -1 -- touch ran")),
+        *((f"--ttl {ttl} -- touch ran", 2) for ttl in ("0", "0.5", "-5", "nan", "inf", "1m")),
+        ("--hold-at-least nan -- touch ran", 2),
+        ("-- no-such-program", 127),
+        ("-- 'touch hunter2'", 127),
+        ("-- PASSWORD=hunter2 touch ran", 127),
+        ("-- /dev/null", 126),
+    ],
+)
+def test_bad_arguments_are_refused_before_any_write(command, lossy, words, code):
+    done = command(f"lock k --url {lossy.url} {words}")
+    assert (done.code, lossy.writes, os.listdir()) == (code, 0, []) and done.err and "hunter2" not in done.err
+
+
+def test_windows_is_refused(command, monkeypatch):
+    monkeypatch.setattr(lock_command, "os", SimpleNamespace(name="nt"))
+    assert command("lock k -- true").code == 2
+
+
+def test_without_the_lock_nothing_runs(service, start, key, tmp_path):
+    with service.client().lock(key, ttl=600):
+        assert start("touch ran", "--wait=0").wait() == BUSY
+        assert start("touch ran", token="reader").wait(60) == 3
+        dead = f"http://127.0.0.1:{free_port()}"
+        assert start("touch ran", "--wait=0", "--timeout=0.1", url=dead).wait() == UNAVAILABLE
+    assert not (tmp_path / "ran").exists()
+
+
+def test_a_script_that_cannot_start_releases_the_lock(service, key, tmp_path):
+    (script := tmp_path / "job").write_bytes(b"#!/bin/sh\r\n")
+    script.chmod(0o700)
+    assert service.command("lock", key, "--", script).returncode == 126 and service.client().get(key) is None
+
+
+def test_hold_at_least_leaves_the_lock_taken(service, start, key):
+    started = time.time()
+    assert start("exit 7", "--hold-at-least=600").wait(60) == 7
+    assert started + 600 <= service.client().get(key).expires / 1000 <= time.time() + 600
+
+
+def test_a_signal_is_forwarded_and_the_lock_released(service, start, key):
+    holder = start("echo; exec sleep 120")
+    holder.stdout.readline()
+    holder.terminate()
+    assert holder.wait(60) == 128 + signal.SIGTERM and service.client().get(key) is None
+
+
+def test_killing_the_holder_ends_the_command_without_waiting_for_the_lease(start):
+    holder = start("echo; sleep 120", "--ttl=600")
+    holder.stdout.readline()
+    os.killpg(holder.pid, signal.SIGKILL)
+    holder.communicate(timeout=60)  # the output ends with its last writer
+
+
+def test_a_loss_that_only_the_release_finds_is_reported(service, start, key):
+    holder = start("echo; cat", "--ttl=600")
+    holder.stdout.readline()
+    service.client().delete(key)
+    holder.communicate()
+    assert holder.returncode == LOST
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("fault", "code"),
+    [
+        ("cut off", LOST),
+        ("SIGKILL", -9),
+        ("SIGSTOP", LOST),
+        ("SIGTERM", 143),
+        ("keeper killed", LOST),
+        ("both frozen", LOST),
+    ],
+)
+def test_the_command_ends_before_its_successor_starts(start, lossy, fault, code):
+    """Freezing both the holder and its keeper is the negative control."""
+    holder, mended = start(STUBBORN, "--ttl=6", url=lossy.url), threading.Event()
+    command = int(holder.stdout.readline())
+    [its_keeper] = keeper.children(holder.pid) - {command}
+    successor = start(ALONE)
+    if fault == "cut off":
+        lossy.hook = lambda _: mended.wait(60)
+    elif fault == "keeper killed":
+        os.kill(its_keeper, signal.SIGKILL)
+    elif fault == "both frozen":
+        holder.send_signal(signal.SIGSTOP)
+        os.waitpid(holder.pid, os.WUNTRACED)
+        os.kill(its_keeper, signal.SIGSTOP)
+    else:
+        os.killpg(holder.pid, getattr(signal, fault))
+    overlapped = successor.wait(60)
+    holder.send_signal(signal.SIGCONT)
+    assert (overlapped, holder.wait(60)) == (fault == "both frozen", code)
+    mended.set()
+
+
+@pytest.mark.long
+def test_a_deleted_lock_stops_the_command_gracefully(service, start, key):
+    holder = start("trap 'echo cleaned up; exit' TERM; echo; sleep 120 & wait", "--ttl=24")
+    holder.stdout.readline()
+    service.client().delete(key)
+    assert (holder.wait(12), holder.stdout.read()) == (LOST, "cleaned up\n")
+
+
+@pytest.mark.long
+def test_with_the_defaults_a_command_outlasts_its_lease_and_an_outage_of_30_seconds(service, start, lossy, key):
+    def outage(request):
+        if time.time() < first_lease_ends - 20:  # the first renewal is due 50 s before
+            raise ConnectionAbortedError
+
+    holder, client = start("echo; cat", url=lossy.url), service.client()
+    holder.stdout.readline()
+    first_lease_ends, lossy.hook, lossy.handle_error = client.get(key).expires / 1000, outage, lambda *_: None
+    assert next(entry for entry in client.watch(key) if not entry or time.time() > first_lease_ends)
+    holder.communicate()
+    assert holder.returncode == 0
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("pipe", ["", "| cat"])
+def test_a_command_can_prompt_and_be_suspended_and_interrupted(service, key, pipe):
+    def send(text, expected):
+        os.write(terminal, text.encode())
+        output = b""
+        while expected.encode() not in output:
+            assert select.select([terminal], [], [], 30)[0], output
+            output += os.read(terminal, 1)
+
+    def in_foreground():
+        return Path(f"/proc/{os.tcgetpgrp(terminal)}/comm").read_text() == "sh\n"
+
+    terminal, device = os.openpty()
+    words = ["setsid", "--ctty", "bash", "--norc", "-o", "pipefail", "+o", "history"]
+    env = service.environment() | {"PS1": "code=$?>"}
+    with subprocess.Popen(words, stdin=device, stdout=device, stderr=device, env=env):
+        try:
+            script = "echo started $((1 + 1)); while read line; do echo got $line; done"
+            send(f"{shlex.join([*LOCK, key, '--', 'sh', '-c', script])} {pipe}\n", "started 2")
+            send("one\n", "got one")
+            send("\x1a", "code=148>")
+            send("fg\n", "")
+            until(in_foreground, "the command did not get the terminal back")
+            send("two\n", "got two")
+            send("\x03", "code=130>")
+        finally:
+            os.close(terminal)
+            os.close(device)
+    assert service.client().get(key) is None
