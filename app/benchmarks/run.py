@@ -1,6 +1,6 @@
 """Benchmarks the deployed request path on loopback, and etcd behind the same edge. Prints Markdown tables.
 
-    .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT] [--rtt 2,30]
+    .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT] [--rtt 2,30] [--waiting]
 
 The path is a TLS client, HAProxy, the service and three Redis nodes, configured by the roles' templates and defaults.
 The systems take turns, and only one runs at a time. app/README.md describes the method.
@@ -27,6 +27,7 @@ from load import CONNECTIONS, BenchmarkError
 from measure import DistantRound, Round, measure, measure_distant
 from report import ETCD, HOLDFAST, SOURCE, report, report_distant
 from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
+from waiting import WaitingRound, measure_waiting, report_waiting
 
 sys.path.append(str(ROOT / "cli"))
 from holdfast_cli.dev.programs import prepare_benchmark
@@ -58,19 +59,25 @@ def main() -> int:
 
     rounds: dict[str, list[Round]] = defaultdict(list)
     distant: dict[tuple[str, float], list[DistantRound]] = defaultdict(list)
+    waiting: list[WaitingRound] = []
     for number in range(1, given.rounds + 1):
         for rtt, name in product(given.rtt or [0], systems):
             print(f"Round {number} of {given.rounds}: {name}" + (f", {rtt:g} ms" if rtt else ""), file=sys.stderr)
             try:
                 with temporary() as directory:
                     system = systems[name](Path(directory), round_trip_ms=rtt)
-                    if rtt:
+                    if given.waiting:
+                        waiting.append(measure_waiting(system, given.seconds))
+                    elif rtt:
                         distant[name, rtt].append(measure_distant(system, given.seconds))
                     else:
                         rounds[name].append(measure(system, given.only, given.seconds))
             except BenchmarkError as error:
                 print(f"The benchmark of {name} failed: {error}", file=sys.stderr)
                 return 1
+    if waiting:
+        report_waiting(waiting)
+        return 0
     print(
         f"{len(os.sched_getaffinity(0))} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
         f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
@@ -101,6 +108,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument(
         "--rtt", type=_round_trips, metavar="MS,...", help="instead measure latency and contention across three zones"
     )
+    parser.add_argument("--waiting", action="store_true", help="instead compare long polls with polling")
     given = parser.parse_args()
     if given.quick:
         given.rounds, given.seconds = 1, 0.5
@@ -111,6 +119,10 @@ def _arguments() -> argparse.Namespace:
         parser.error("--rounds and --workers must be at least 1, and --seconds between 0.1 and 600")
     if given.rtt and (given.v1 or ("ap" in given.only and "cp" not in given.only)):
         parser.error("--rtt measures only CP mode and etcd: omit --v1, and ap from --only")
+    if given.waiting:
+        if given.rtt or given.v1 or given.source or "cp" not in given.only:
+            parser.error("--waiting measures only this checkout's CP mode: omit --rtt, --v1, --source and --only")
+        given.only = ["cp"]
     if given.source:
         given.source = given.source.resolve()
         if not all((given.source / part).is_dir() for part in ("app/src/holdfast", "roles/edge")):

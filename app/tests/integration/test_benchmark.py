@@ -139,6 +139,15 @@ def test_a_quick_run_reports_every_operation() -> None:
 
 
 @pytest.mark.long
+def test_a_quick_run_compares_long_polls_with_polling() -> None:
+    done = benchmark("--quick", "--waiting")
+    assert done.returncode == 0, done.stderr
+    ratios = dict(re.findall(r"(?m)^\| ([^|]+) \|.* ([\d.]+) \|$", done.stdout))
+    assert len(ratios) == 5
+    assert float(ratios["lock handover, median (ms)"]) < 1
+
+
+@pytest.mark.long
 def test_a_quick_run_with_rtt_includes_the_round_trips_in_its_latencies() -> None:
     done = benchmark("--quick", "--rtt", "30")
     assert done.returncode == 0, done.stderr
