@@ -27,6 +27,7 @@ AREAS = {
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
     "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
+    f"client {APP}/server/waiters.py {APP}/nodes/lua/cp_hint.lua": "locks",
     "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
     f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip upgrade_armed switch restore_region",
     f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",

@@ -69,6 +69,7 @@ GROUPS = {
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-x"]),
     "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]),
+    "locks": on_new_lab("commands and a watcher through a rollout, a lost zone and a switchover", proof("locks")),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
     "zone_loss": on_new_lab(
