@@ -116,6 +116,11 @@ def test_killing_the_holder_ends_the_command_without_waiting_for_the_lease(start
     holder.communicate(timeout=60)  # the output ends with its last writer
 
 
+def test_background_processes_are_stopped_even_in_a_group_whose_leader_is_gone(start, tmp_path):
+    assert start("timeout 60 flock running sh -c 'sleep 60 &'").wait() == 0
+    assert subprocess.run(ALONE.split(), cwd=tmp_path).returncode == 0
+
+
 def test_a_loss_that_only_the_release_finds_is_reported(service, start, key):
     holder = start("echo; cat", "--ttl=600")
     holder.stdout.readline()

@@ -81,7 +81,7 @@ class Job:
         code = self._wait_for_exit()
         if self._keeper.gave_up:
             code = None
-        groups = Groups(self._group, os.getsid(0), self._reap)
+        groups = Groups(self._group, os.getpgrp(), os.getsid(0), self._reap)
         if code is None or not wait_until(groups.ended, now() + SETTLE_SECONDS):
             groups.stop(self._lease_ends, self._grace)
             if code is not None:

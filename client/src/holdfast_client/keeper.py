@@ -30,7 +30,7 @@ class Keeper:
 
     def __init__(self, grace: float) -> None:
         (orders, self._orders), (self._reports, reports) = os.pipe(), os.pipe()
-        script = [sys.executable, "-I", "-S", __file__, str(grace), str(os.getsid(0))]
+        script = [sys.executable, "-I", "-S", __file__, str(grace), str(os.getpgrp()), str(os.getsid(0))]
         self.process = subprocess.Popen(script, stdin=orders, stdout=reports, start_new_session=True)
         os.close(orders)
         os.close(reports)
@@ -86,11 +86,11 @@ def children(pid: int) -> set[int]:
 class Groups:
     """A command's process group, and any that its descendants have created, as timeout(1) does.
 
-    The search starts at the processes `roots()`. It leaves out daemons, which have left `session`.
+    The search starts at the processes `roots()`. It spares the holder's group, and daemons, which have left `session`.
     """
 
-    def __init__(self, group: int, session: int, roots: Callable[[], set[int]]) -> None:
-        self._groups, self._session, self._roots = {group}, session, roots
+    def __init__(self, group: int, holders_group: int, session: int, roots: Callable[[], set[int]]) -> None:
+        self._groups, self._holders_group, self._session, self._roots = {group}, holders_group, session, roots
 
     def ended(self) -> bool:
         self._signal(0)
@@ -110,8 +110,7 @@ class Groups:
         while pending:
             with contextlib.suppress(OSError):
                 if os.getsid(pid := pending.pop()) == self._session:
-                    if os.getpgid(pid) == pid:
-                        self._groups.add(pid)
+                    self._groups |= {os.getpgid(pid)} - {self._holders_group}
                     pending |= children(pid)
         self._groups = {group for group in self._groups if signal_group(group, number)}
 
@@ -121,7 +120,7 @@ def _report() -> None:
         os.write(sys.stdout.fileno(), b".")
 
 
-def _keep(grace: float, session: int) -> None:
+def _keep(grace: float, holders_group: int, session: int) -> None:
     for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"):
         signal.signal(getattr(signal, name), signal.SIG_IGN)  # systemd signals every process of a unit
     _report()  # ready
@@ -136,8 +135,8 @@ def _keep(grace: float, session: int) -> None:
             break
     if group:
         _report()  # giving up
-        Groups(group, session, lambda: {group}).stop(lease_ends, grace)
+        Groups(group, holders_group, session, lambda: {group}).stop(lease_ends, grace)
 
 
 if __name__ == "__main__":
-    _keep(float(sys.argv[1]), int(sys.argv[2]))
+    _keep(float(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]))
