@@ -32,11 +32,12 @@ def measure_waiting(system: System, seconds: float) -> WaitingRound:
     """Start the system, measure it and stop it. All durations are multiples of ``seconds``."""
     try:
         port = system.start()["cp read"].port
-        with Client(f"https://127.0.0.1:{port}", TOKEN, system.ca) as client:
+        connect = partial(Client, f"https://127.0.0.1:{port}", TOKEN, system.ca)
+        with connect() as client:
             for key in KEYS[:IDLE_WAITERS]:
                 client.put(key, VALUE)
-            polling = _figures(system, client, partial(_poll, client), LOCK_POLL_SEC, seconds)
-            waiting = _figures(system, client, client.watch, None, seconds)
+            polling = _figures(system, client, partial(_poll, connect), LOCK_POLL_SEC, seconds)
+            waiting = _figures(system, client, partial(_watch, connect), None, seconds)
     except HoldfastError as error:
         raise BenchmarkError(f"a request failed: {error!r}") from error
     finally:
@@ -55,6 +56,7 @@ def report_waiting(rounds: list[WaitingRound]) -> None:
 
 
 def _figures(system: System, client: Client, follow: Follow, poll: float | None, seconds: float) -> dict[str, float]:
+    print("  polling" if poll else "  long polls", file=sys.stderr)
     with ThreadPoolExecutor(WATCHERS) as pool:
         holds = [seconds * (13 + 5 * number / LOCKS) for number in range(LOCKS)]
         handovers = list(pool.map(partial(_handover, client, poll), KEYS, holds))
@@ -69,12 +71,18 @@ def _figures(system: System, client: Client, follow: Follow, poll: float | None,
     }
 
 
-def _poll(client: Client, key: str, seconds: float) -> Iterator[Entry | None]:
+def _watch(connect: Callable[[], Client], key: str, seconds: float) -> Iterator[Entry | None]:
+    with connect() as client:
+        yield from client.watch(key, seconds)
+
+
+def _poll(connect: Callable[[], Client], key: str, seconds: float) -> Iterator[Entry | None]:
     """Read a key at a fixed interval, with a random phase."""
     until, phase = time.monotonic() + seconds, random.uniform(0, KEY_POLL_SEC)  # noqa: S311
-    while time.monotonic() < until:
-        yield client.get(key)
-        time.sleep((phase - time.monotonic()) % KEY_POLL_SEC)
+    with connect() as client:
+        while time.monotonic() < until:
+            yield client.get(key)
+            time.sleep((phase - time.monotonic()) % KEY_POLL_SEC)
 
 
 def _handover(client: Client, poll: float | None, key: str, hold: float) -> float:
