@@ -32,7 +32,7 @@ class Connection:
     the kernel's buffer, so the costly gevent socket is created only when one is needed.
     """
 
-    __slots__ = ("_descriptor", "_received", "_socket", "idle", "progressed", "until", "waiting")
+    __slots__ = ("_descriptor", "_received", "_seconds", "_socket", "idle", "progressed", "until", "waiting")
 
     def __init__(self, descriptor: int, seconds: float) -> None:
         self._descriptor, self.idle, self.waiting, self._received = descriptor, True, False, 0
@@ -59,9 +59,14 @@ class Connection:
         return getattr(self.socket, name)
 
     def allow(self, seconds: float) -> None:
-        """Set the timeout for the client's next step."""
+        """Set the timeout for the client's next step. Progress renews it, so a large body can cross a slow link."""
+        self._seconds = seconds
         self.progressed = now = time.monotonic()
         self.until = now + seconds
+
+    def _note_progress(self) -> None:
+        self.progressed = now = time.monotonic()
+        self.until = max(self.until, now + self._seconds)
 
     def wait_readable(self) -> None:
         """Wait for the next request. It has rarely arrived yet, so trying ``recv`` first would waste a system call."""
@@ -80,7 +85,8 @@ class Connection:
             self.waiting = False
         self._received += len(data)
         if self._received >= PROGRESS_BYTES:
-            self._received, self.progressed = 0, time.monotonic()
+            self._received = 0
+            self._note_progress()
         return data
 
     def sendall(self, data: bytes) -> None:
@@ -94,7 +100,7 @@ class Connection:
                 return
             for start in range(0, len(data), PROGRESS_BYTES):
                 self.socket.sendall(memoryview(data)[start : start + PROGRESS_BYTES])
-                self.progressed = time.monotonic()
+                self._note_progress()
         finally:
             self.waiting = False
 

@@ -54,7 +54,7 @@ from .master import Master, handle_sigterm_early, listen_on_socket
 KEEPALIVE_SEC = 75
 #: How much of a rejected upload is discarded before disconnecting, and for how long.
 LINGER_BYTES, LINGER_SEC = 8 << 20, 2.0
-#: The time allowed to send one request, and again to read its response.
+#: The time allowed to send one request, and again to read its response. Progress renews it: see ``Connection``.
 REQUEST_SEC = 30
 #: The longest request line, in bytes. It fits a percent-encoded 512-byte key and a short value. Longer values go in the
 #: body.
