@@ -34,6 +34,8 @@ _COOKIE = {
     "schema": {"type": "string"},
     "description": "AP mode: the session cookie set by an earlier write; ignored if X-Session-Token is sent",
 }
+#: Both modes in either document, because applications use one generated client for both ports.
+_MODE = {"type": "string", "enum": ["cp", "ap"]}
 _UNCONDITIONAL = (
     "Unconditional, and removes any expiry; see /v1/kv. A request with a condition (If-Match, "
     "If-None-Match, ?cas=), a TTL (?ttl=) or a value in the query string is rejected with 400 bad_request and "
@@ -143,7 +145,8 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
 def _tfstate_paths(common: tuple[str, ...]) -> dict[str, Any]:
     """Describe /v1/tfstate. OpenAPI 3.1 has no LOCK or UNLOCK, so those methods are extensions."""
     text = {"type": "string"}
-    state = {"application/json": {"schema": _object({"lineage": text})}}
+    # Declare no property: a generated client would keep only those, and save the state without the rest.
+    state = {"application/json": {"schema": {"type": "object", "additionalProperties": True}}}
     lock = {"application/json": {"schema": _object(dict.fromkeys(LOCK_FIELDS, text), ["ID"])}}
     done = {"application/json": {"schema": _object({"status": {"const": "SUCCESS"}, "mode": text, "key": text})}}
     checksum = _optional("header", "Content-MD5", text, "the body's MD5 digest in base64")
@@ -163,9 +166,10 @@ def _tfstate_paths(common: tuple[str, ...]) -> dict[str, Any]:
             {"requestBody": body} if body else {}
         )
 
+    save = write("Save a whole state", [holder, checksum], "conflict", content=state, required=True)
     operations = {
         "get": operation("Read an OpenTofu or Terraform state", [], state),
-        "post": write("Save a state", [holder, checksum], "conflict", content=state, required=True),
+        **dict.fromkeys(("post", "put", "patch"), save),
         "delete": write("Delete a state that is not locked", [], "conflict"),
         "x-lock": write("LOCK: a 423 has the holder's fields", [checksum], "locked", content=lock, required=True),
         "x-unlock": write("UNLOCK: without a body, remove any lock", [checksum], "conflict", content=lock),
@@ -193,6 +197,8 @@ def _view_paths() -> dict[str, Any]:
     paths: dict[str, Any] = {}
     for route in routes.VIEWS:
         operation: dict[str, Any] = {"summary": route.summary, "responses": dict(responses.get(route, plain))}
+        if not route.edge:
+            operation["description"] = "Served only on the zone's Docker network. The edge answers 404."
         if route.role is not None:
             operation["security"] = [{"bearer": []}]
             operation["responses"] |= _errors("unauthorized", "forbidden", "rate_limited")
@@ -259,7 +265,7 @@ def document(mode: str, data_format: int, tfstate: bool = False) -> dict[str, An
     }
 
 
-def _breaker_schemas(mode: str) -> dict[str, Any]:
+def _breaker_schemas() -> dict[str, Any]:
     text, none = {"type": "string"}, {"type": ["string", "null"]}
     count = {"type": "integer"}
     own = {
@@ -273,7 +279,7 @@ def _breaker_schemas(mode: str) -> dict[str, Any]:
     forced = _object({"state": {"enum": ["OPEN", "CLOSED"]}, "until": text}) | {"type": ["object", "null"]}
     workers = {"type": "array", "items": _object({"pid": count, **own})}
     node = {**own, "guard": text, "forced": forced, "workers": workers}
-    about = {"mode": {"const": mode}, "zone": text}
+    about = {"mode": _MODE, "zone": text}
     seconds = {"type": "integer", "minimum": 1, "maximum": 3600, "description": "required unless state is AUTO"}
     force = _object({"state": {"enum": ["OPEN", "CLOSED", "AUTO"]}, "seconds": seconds}, ["state"])
     nodes = {"type": "object", "additionalProperties": _object(node)}
@@ -287,7 +293,7 @@ def _breaker_schemas(mode: str) -> dict[str, Any]:
 def _schemas(mode: str) -> dict[str, Any]:
     text, flag = {"type": "string"}, {"type": "boolean"}
     staleness = {"staleness_ms": {"type": ["integer", "null"]}, "stale": flag, "source": text}
-    head = {"mode": {"const": mode}, "key": text, "version": text}
+    head = {"mode": _MODE, "key": text, "version": text}
     value = _object(
         {
             "status": {"const": "SUCCESS"},
@@ -302,14 +308,14 @@ def _schemas(mode: str) -> dict[str, Any]:
     failure = _object(
         {
             "status": {"const": "FAILURE"},
-            "mode": {"const": mode},
+            "mode": _MODE,
             "error": _object({"code": {"enum": codes}, "message": text}),
         }
     )
     failure["properties"]["reason"] = {"enum": list(REASONS)}
     limit = _object({"requests": {"type": "integer"}, "seconds": {"type": "integer"}})
     failure["properties"]["limits"] = {"type": "array", "items": limit, "description": "with rate_limited"}
-    about = {"mode": {"const": mode}, "zone": text, "version": text}
+    about = {"mode": _MODE, "zone": text, "version": text}
     about |= {"data_format": {"type": "integer"}, "max_data_format": {"type": "integer"}}
     ready = _object({"status": {"const": "READY"}, **about})
     ready["properties"] |= {"full_nodes": {"type": "array", "items": text}, "warning": {"enum": [STORE_FULL]}}
@@ -323,10 +329,10 @@ def _schemas(mode: str) -> dict[str, Any]:
     return {
         "Written": _object(written),
         "Stored": _object(written | expires),
-        "Page": _object({"status": {"const": "SUCCESS"}, "mode": {"const": mode}, **page, **staleness}),
+        "Page": _object({"status": {"const": "SUCCESS"}, "mode": _MODE, **page, **staleness}),
         "Value": value,
         "Failure": failure,
-        **_breaker_schemas(mode),
+        **_breaker_schemas(),
         "Ready": ready,
         "NotReady": _object(
             {
@@ -342,7 +348,8 @@ def _schemas(mode: str) -> dict[str, Any]:
                         "unconfirmed",
                         "no_lease",
                         "other_nodes",
-                        "no_quorum" if mode == "cp" else "unavailable",
+                        "no_quorum",
+                        "unavailable",
                     ]
                 },
             }
