@@ -18,14 +18,15 @@ from loaded_ansible import ROOT
 from local_servers import listens, until
 from plays import run_play
 from programs import succeeded
-from tfstate_project import MANUAL_URL, NAME, installed, manual
-from tfstate_steps import Steps
+from tfstate_project import MANUAL_URL, NAME, URL, installed, manual
+from tfstate_steps import Steps, failed
 
 sys.path.insert(0, str(ROOT / "app/tests/integration"))
 
 import cluster
 from backups import moment
 from restored_regions import RestoredRegion
+from states import state
 from two_regions import NAMES, Regions
 
 pytestmark = pytest.mark.long
@@ -138,7 +139,82 @@ def site(request):
     return request.getfixturevalue("two_regions" if "during_an_apply" in request.node.name else "one_region")
 
 
+#: Options from the backend blocks of other state servers. An address is a suffix to the state's.
+WORKING = [
+    {"update_method": "PUT", "unlock_method": "DELETE"},
+    {"update_method": "PATCH", "unlock_method": "POST"},
+    {"unlock_address": "/unlock"},
+    {"lock_address": None, "unlock_address": None, "skip_cert_verification": True, "retry_wait_min": 2},
+]
+REFUSED = [
+    {"lock_address": "/lock", "unlock_address": "/lock"},
+    {"lock_address": "/lock", "unlock_address": "/lock", "lock_method": "POST", "unlock_method": "DELETE"},
+    {"address": "/state", "lock_address": "/lock", "unlock_address": "/unlock"},
+    {"lock_address": "?lock=true"},
+    {"lock_method": "PUT"},
+    {"lock_method": "GET"},
+]
+
+
+def configure(project, options: dict) -> None:
+    addresses = {name: URL + project.path + value for name, value in options.items() if "address" in name and value}
+    project.init(**options | addresses)
+
+
 class TestOnLoopback(Steps):
+    @pytest.mark.parametrize("options", WORKING, ids=str)
+    def test_options_that_work(self, new_project, options):
+        configure(new_project, options)
+        succeeded(new_project.apply(1))
+        new_project.assert_no_changes(1)
+
+    @pytest.mark.parametrize("options", REFUSED, ids=str)
+    def test_options_that_stop_the_run_before_any_change(self, new_project, options):
+        configure(new_project, options)
+        failed(new_project.apply(1), r"\b400\b")
+        assert not new_project.started(1)
+
+    @pytest.mark.parametrize("options", [{"unlock_method": "DELETE"}, {"unlock_address": "/unlock"}], ids=str)
+    def test_force_unlock_with_other_options_removes_only_the_lock(self, project, options):
+        configure(project, options)
+        project.request("LOCK", json={"ID": "stale"}).raise_for_status()
+        for _ in range(2):
+            succeeded(project.run("force-unlock", "stale"))
+        project.assert_no_changes(1)
+
+    @pytest.mark.parametrize("program", ["tofu"], indirect=True)
+    def test_a_token_in_headers_and_a_client_certificate_work(self, new_project, site):
+        parts = "".join(map(pem, Authority("Another server").issue(["client"])))
+        tls = {"client_certificate_pem": parts, "client_private_key_pem": parts}
+        new_project.init(username=None, headers={"Authorization": f"Bearer {site.token}", "X-Team": "a"}, **tls)
+        succeeded(new_project.apply(1))
+        new_project.request("LOCK", json={"ID": "held"}).raise_for_status()
+        failed(new_project.run("force-unlock", "mistyped"), r"\b409\b")
+
+    def test_the_manuals_commands_show_the_holder_and_remove_only_its_lock(self, project):
+        def typed(number: int, lock_id: str = "") -> subprocess.CompletedProcess:
+            script = manual("sh")[number].replace(MANUAL_URL, URL).replace("infra/network", project.key)
+            return subprocess.run(["sh", "-c", script.replace("LOCK_ID", lock_id)], capture_output=True, **project.options)
+
+        with project.paused_apply(2):
+            holder = json.loads(succeeded(typed(1)).stdout)["lock"]
+        assert holder["Operation"] == "OperationTypeApply"
+        assert typed(2, "another").returncode != 0
+        succeeded(typed(2, holder["ID"]))
+        succeeded(project.apply(3))
+
+    @pytest.mark.parametrize("program", ["tofu"], indirect=True)
+    def test_an_upload_may_take_longer_than_a_minute(self, new_project):
+        body = state(padding=" " * 9_000_000)
+
+        def at_one_megabit():
+            for start in range(0, len(body), 12_500):
+                yield body[start : start + 12_500]
+                time.sleep(0.1)
+
+        new_project.request("POST", data=at_one_megabit()).raise_for_status()
+        assert new_project.request("GET").content == body
+
     @pytest.mark.parametrize("program", ["tofu"], indirect=True)
     def test_export_and_import_of_an_encrypted_state(self, new_project, site):
         def client(*words, stdin=""):

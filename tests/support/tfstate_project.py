@@ -1,6 +1,7 @@
 """Runs the real OpenTofu or Terraform as configured in docs/tfstate.md, and provides test proxies between it and the edge."""
 
 import contextlib
+import json
 import os
 import re
 import select
@@ -101,8 +102,14 @@ class Project:
         shutil.copy(site.ca_file, directory / "ca.pem")
         (directory / "main.tf").write_text(RESOURCES)
 
-    def init(self, option: str = "-reconfigure", url: str = URL) -> None:
-        (self.directory / "backend.tf").write_text(manual("hcl")[0].replace(MANUAL_URL, url).replace("infra/network", self.key))
+    def init(self, option: str = "-reconfigure", url: str = URL, **settings: object) -> None:
+        """Initialise with the manual's backend block. `settings` replace or add options, and None removes one."""
+        block = manual("hcl")[0].replace(MANUAL_URL, url).replace("infra/network", self.key)
+        for name, value in settings.items():
+            block = re.sub(rf"(?m)^ *{name} .*\n", "", block)
+            if value is not None:
+                block = block.replace('"http" {', f'"http" {{\n{name} = {json.dumps(value)}')
+        (self.directory / "backend.tf").write_text(block)
         succeeded(self.run("init", option))
 
     def command(self, *words: str) -> list[str]:

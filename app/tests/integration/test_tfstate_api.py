@@ -96,6 +96,53 @@ def test_only_one_of_several_concurrent_clients_gets_the_lock(backend):
         assert sorted(pool.map(lambda name: backend("LOCK", lock(name)).status, "abcdefgh")) == [200] + [423] * 7
 
 
+@pytest.mark.parametrize("method", ["PUT", "PATCH"])
+def test_other_update_methods_save_the_state(held, method):
+    assert held(method, state(6), "?ID=b").status == 409
+    assert held(method, state(6), "?ID=a").status == 200
+    assert held("GET").body == state(6)
+
+
+@pytest.mark.parametrize("suffix", ["", "/unlock"])
+@pytest.mark.parametrize("method", ["UNLOCK", "DELETE", "POST"])
+def test_other_unlock_methods_and_addresses_release_the_lock(held, method, suffix):
+    assert held(method, lock("a"), suffix).json["key"] == held.key
+    assert held("LOCK", lock("b")).status == 200
+    assert held("GET").body == state(5)
+
+
+def test_terraforms_force_unlock_through_delete_never_deletes_the_state(held):
+    for _ in range(2):
+        assert held("DELETE", headers={"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}).status == 200
+    assert held("GET").body == state(5)
+
+
+@pytest.mark.parametrize("suffix", ["/lock", "/lock/", ".lock"])
+def test_a_separate_lock_address_is_refused(backend, suffix):
+    assert backend("LOCK", lock("a"), suffix).status == 400
+
+
+@pytest.mark.parametrize("suffix", ["-lock", "/locks", "/"])
+def test_an_ambiguous_lock_address_is_refused_only_beside_a_state(backend, suffix):
+    assert backend("LOCK", lock("a"), suffix).status == backend("POST", state()).status == 200
+    assert backend("UNLOCK", lock("a"), suffix).status == 200
+    assert backend("LOCK", lock("a"), suffix).status == 400
+
+
+def test_a_state_whose_key_ends_in_lock_is_independent_of_its_neighbour(held):
+    before = held.version()
+    assert held("POST", state(1), "/lock").status == held("LOCK", lock("b"), "/lock").status == 200
+    assert held("POST", state(2), "/lock?ID=b").status == 200
+    assert held("UNLOCK", None, "/lock").status == held("UNLOCK", None, "/lock").status == 200
+    assert (held("GET", None, "/lock").body, held.version()) == (state(2), before)
+
+
+def test_an_unlock_address_reaches_no_key_outside_the_tokens_prefix(backend):
+    backend.key = "other"
+    assert backend("LOCK", lock("a")).status == 200
+    assert backend("UNLOCK", None, "/unlock", "other").status == 403
+
+
 SAVE = ("POST", state(6), "?ID=a")
 BAD = {
     "wrong token": (401, *SAVE, "wrong"),
@@ -105,7 +152,8 @@ BAD = {
     "wrong ID": (409, "POST", state(6), "?ID=b"),
     "no ID": (409, "POST", state(6)),
     "late save": (409, "POST", state(4), "?ID=a"),
-    "unlock by another": (409, "UNLOCK", lock("b")),
+    "repeated unlock by the previous holder": (200, "UNLOCK", lock("b")),
+    "force-unlock with a wrong ID": (409, "UNLOCK", lock("b", Who="")),
     "unlock with the ID in the query": (400, "UNLOCK", None, "?ID=b"),
     "delete": (409, "DELETE"),
     "no lock data": (400, "LOCK"),
@@ -113,9 +161,9 @@ BAD = {
     "numeric ID": (400, "LOCK", lock(1)),
     "malformed time": (400, "LOCK", lock("a", Created="today")),
     "long lock data": (400, "LOCK", lock("a", Info="x" * 9000)),
-    "lock_method POST": (400, "POST", lock("a")),
-    "unlock_method DELETE": (400, "DELETE", lock("a")),
-    "update_method PUT": (405, "PUT", state(6), "?ID=a"),
+    "lock_method POST": (400, "POST", lock("b")),
+    "lock_method PUT": (400, "PUT", lock("b")),
+    "delete with a body": (400, "DELETE", state()),
     "empty state": (400, "POST", b"", "?ID=a"),
     "truncated file": (400, "POST", state(6)[:-1], "?ID=a"),
     "checksum": (400, *SAVE, "boss", {"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}),

@@ -56,7 +56,7 @@ def test_a_holder_that_loses_its_lock_between_the_check_and_the_write_saves_noth
     cp = mock.Mock(read=mock.Mock(side_effect=reads), write=write)
     body = io.BytesIO(STATE).read
     request = Request(TFSTATE, "POST", "write", ["k"], "", {}.get, len(STATE), body, "?ID=holder", None)
-    state = StateRequest(request, "k", cp, LIMITS, lambda _size: None, lambda _size: True)
+    state = StateRequest(request, "k", cp, LIMITS, lambda _size: None, lambda _size: True, lambda _key: None)
     with pytest.raises(Conflict):
-        state.commit(state.receive()[1])
+        state.commit("k", state.receive()[1])
     assert cp.read.call_count == 2

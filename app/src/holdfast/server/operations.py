@@ -187,7 +187,7 @@ class Operations:
         auth.require_prefix(token, key)
         self._require_lease(context)
         if route is TFSTATE:
-            return self._tfstate(request, context, key)
+            return self._tfstate(request, context, key, partial(auth.require_prefix, token))
         if operation == "read":
             if (prefer := request.header("prefer")) and route is KV and self._mode == "cp":
                 return self._long_poll(request, context, key, kv_syntax.wait_seconds(prefer))
@@ -229,7 +229,7 @@ class Operations:
             raise latest
         return latest
 
-    def _tfstate(self, request: Request, context: _Context, key: str) -> Response:
+    def _tfstate(self, request: Request, context: _Context, key: str, authorize: Callable[[str], None]) -> Response:
         cp = self._runtime.cp
         if cp is None:
             raise NotSupported("AP mode cannot lock a state: use the CP port").because(MODE)
@@ -244,7 +244,8 @@ class Operations:
             if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, deadline):
                 raise _overloaded()
 
-        state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, partial(self._admit, context))
+        admit = partial(self._admit, context)
+        state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, admit, authorize)
         change = None
         if request.operation != "read":
             context.operation, change = state.receive()
@@ -254,8 +255,9 @@ class Operations:
             with self._slots:
                 if change is None:
                     return state.read()
-                context.version = state.commit(change)
-            return json_response(200, {"status": "SUCCESS", "mode": self._mode, "key": key}, default_headers())
+                context.key = state.key_for(context.operation or request.operation)
+                context.version = state.commit(context.key, change)
+            return json_response(200, {"status": "SUCCESS", "mode": self._mode, "key": context.key}, default_headers())
 
         return self._when_room(context, execute)
 

@@ -67,7 +67,10 @@ READ = DataRoute("/read/{key}", _READING, edge=True)
 LIST = DataRoute("/v1/kv", {"GET": "list", "HEAD": "list"}, edge=True)
 KV = DataRoute("/v1/kv/{key}", _READING | {"PUT": "write", "DELETE": "delete"}, edge=True)
 TFSTATE = DataRoute(
-    "/v1/tfstate/{key}", _READING | _WRITING | {"LOCK": "write", "UNLOCK": "write"}, fast=False, edge=True
+    "/v1/tfstate/{key}",
+    _READING | _WRITING | dict.fromkeys(("PUT", "PATCH", "LOCK", "UNLOCK"), "write"),
+    fast=False,
+    edge=True,
 )
 HEALTH = ViewRoute(
     "/health", "Readiness check: whether this instance can serve requests in its mode", role=None, edge=True

@@ -10,8 +10,9 @@ import hashlib
 import io
 import time
 from base64 import b64encode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from functools import partial
 
 from ..cp.contract import Condition
 from ..cp.service import CpService
@@ -19,6 +20,8 @@ from ..errors import (
     NO_KEY,
     OVERLOADED,
     BadRequest,
+    BadValue,
+    Forbidden,
     NoQuorum,
     NoRoom,
     NotFound,
@@ -27,8 +30,9 @@ from ..errors import (
     Unavailable,
 )
 from ..nodes.command import Admit
+from ..tfstate.addresses import intended_key
 from ..tfstate.compression import CHUNK_BYTES, DECODER_BYTES, LOCKABLE, Limits, compress, decompress
-from ..tfstate.record import MAX_LOCK_BYTES, Record, parse_lock
+from ..tfstate.record import MAX_LOCK_BYTES, Lock, Record, parse_lock
 from . import kv_syntax
 from .budget import SMALL_BYTES
 from .request import Request
@@ -37,6 +41,8 @@ from .unsupported import refuse_headers
 
 NO_STATE = ("Holdfast-State", "none")
 ATTEMPTS = 3
+#: The values of update_method. A run first uses it after changing resources, which is too late to refuse it.
+SAVING = ("POST", "PUT", "PATCH")
 
 Change = Callable[[Record], Record]
 
@@ -46,25 +52,52 @@ def from_holder(request: Request) -> bool:
 
     Such requests may use the rate limit's reserve, so that runs waiting for the lock cannot starve the holder.
     """
-    return request.method == "UNLOCK" or (request.method == "POST" and "?ID=" in request.target)
+    return _unlocks(request) or (request.method in SAVING and "?ID=" in request.target)
+
+
+def _unlocks(request: Request) -> bool:
+    """Whether this is an UNLOCK, or stands for one under unlock_method = "DELETE".
+
+    Terraform's force-unlock has an empty body, and differs from deleting the state only by its Content-MD5.
+    """
+    if request.method == "DELETE":
+        return bool(request.length) or request.header("content-md5") is not None
+    return request.method == "UNLOCK"
+
+
+def _unlock_if_holder(lock: Lock, record: Record) -> Record:
+    """Handle lock data that came with one of SAVING. Only LOCK takes a lock, so its holder can only be unlocking."""
+    if not record.is_held_by(lock):
+        raise BadValue("the body is lock data, not a state: remove lock_method and unlock_method from the backend")
+    return record.unlocked()
 
 
 class StateRequest:
     """Handles one /v1/tfstate request.
 
     ``reserve(n)`` takes n bytes from the ``transfers`` memory budget, or raises. ``admit(n)`` reserves room for an
-    n-byte value in the ``work`` budget, and returns whether it fits. See budget.py.
+    n-byte value in the ``work`` budget, and returns whether it fits. See budget.py. ``authorize(key)`` raises
+    Forbidden unless the token covers that key.
     """
 
     def __init__(
-        self, request: Request, key: str, cp: CpService, limits: Limits, reserve: Callable[[int], None], admit: Admit
+        self,
+        request: Request,
+        key: str,
+        cp: CpService,
+        limits: Limits,
+        reserve: Callable[[int], None],
+        admit: Admit,
+        authorize: Callable[[str], None],
     ) -> None:
         self._request, self._key, self._cp, self._limits = request, key, cp, limits
-        self._reserve, self._admit = reserve, admit
+        self._reserve, self._admit, self._authorize = reserve, admit, authorize
 
     def read(self) -> Response:
         kv_syntax.parameters(self._request.target)
-        record, _version = self._load()
+        if self._request.length and self._request.header("content-md5"):  # a 200 would pass for a lock or a save
+            raise BadRequest("a GET cannot lock, unlock or save: remove the *_method options from the backend")
+        record, _version = self._load(self._key)
         if not record.compressed:
             missing = NotFound("no state is stored under this key").because(NO_KEY)
             missing.headers = [NO_STATE]
@@ -83,32 +116,43 @@ class StateRequest:
         refuse_headers(request.header)
         if request.header("if-match") is not None or request.header("if-none-match") is not None:
             raise BadRequest("a state takes no If-Match or If-None-Match: lock it instead")
-        lock_id = kv_syntax.parameters(request.target, ("ID",) if method == "POST" else ()).get("ID")
-        if method == "POST":
-            state = self._upload()
-            return "write", lambda record: record.saved(state, lock_id)
-        body = b""
-        for chunk in self._chunks(MAX_LOCK_BYTES):
-            if len(body := body + chunk) > MAX_LOCK_BYTES:
-                break
-        if method == "DELETE":
-            if body:
-                raise BadRequest("nothing was deleted: a delete takes no body. Leave unlock_method at its default")
-            return "delete", Record.deleted
-        if method == "UNLOCK" and not body:  # Terraform's force-unlock does not send the ID
+        lock_id = kv_syntax.parameters(request.target, ("ID",) if method in SAVING else ()).get("ID")
+        if method in SAVING:
+            return self._receive_state(lock_id)
+        body = self._short_body()
+        if method == "LOCK":
+            lock = parse_lock(body)
+            return "lock", lambda record: self._with_room_to_grow(record).locked(lock)
+        if body:
+            return "unlock", partial(Record.released, lock=parse_lock(body))
+        if _unlocks(request):  # Terraform's force-unlock does not send the ID
             return "force_unlock", Record.unlocked
-        lock = parse_lock(body)
-        if method == "UNLOCK":
-            return "unlock", lambda record: record.unlocked(lock["ID"])
-        return "lock", lambda record: self._with_room_to_grow(record).locked(lock)
+        return "delete", Record.deleted
 
-    def commit(self, change: Change) -> str | None:
+    def key_for(self, operation: str) -> str:
+        """The key that an operation from ``receive`` changes. Raises BadRequest for a lock at a separate address.
+
+        An unlock at such an address goes to the state's key, because the run has already made its changes.
+        """
+        if operation in ("write", "delete") or (other := intended_key(self._key, self._has_state)) is None:
+            return self._key
+        if self._load(self._key)[0].lock:  # for example, taken through an earlier release
+            return self._key
+        if operation == "lock":
+            raise BadRequest(
+                f"this looks like a separate lock address for {other!r}: set lock_address and unlock_address to the "
+                "same URL as address. If it is the key of a new state, create the state with -lock=false"
+            )
+        self._authorize(other)
+        return other
+
+    def commit(self, key: str, change: Change) -> str | None:
         """Apply ``change`` to the stored record with compare-and-set.
 
         Returns the new version, or None if there was nothing to change. NoRoom means that nothing was written.
         """
         for _attempt in range(ATTEMPTS):
-            before, version = self._load()
+            before, version = self._load(key)
             if (after := change(before)) == before:
                 return None
             if not self._admit(len(after.compressed)):
@@ -116,17 +160,35 @@ class StateRequest:
             value, unchanged = after.encode(), Condition(version is not None, version)
             with suppress(PreconditionFailed):
                 if value is None:
-                    return self._cp.delete(self._key, unchanged, self._admit).version
-                return self._cp.write(self._key, value, None, unchanged, self._admit).version
+                    return self._cp.delete(key, unchanged, self._admit).version
+                return self._cp.write(key, value, None, unchanged, self._admit).version
         raise NoQuorum("other requests keep changing this state; nothing was written").because(OVERLOADED)
 
-    def _upload(self) -> Record:
+    def _receive_state(self, lock_id: str | None) -> tuple[str, Change]:
+        chunks: Iterable[bytes] = self._chunks(CHUNK_BYTES)
+        if lock_id is None and 0 < (self._request.length or 0) <= MAX_LOCK_BYTES:
+            body = self._short_body()
+            with suppress(BadRequest):
+                return "unlock", partial(_unlock_if_holder, parse_lock(body))
+            chunks = [body]
+        state = self._upload(chunks)
+        return "write", lambda record: record.saved(state, lock_id)
+
+    def _short_body(self) -> bytes:
+        """Read the body, but stop once it is too long to be lock data."""
+        body = b""
+        for chunk in self._chunks(MAX_LOCK_BYTES):
+            if len(body := body + chunk) > MAX_LOCK_BYTES:
+                break
+        return body
+
+    def _upload(self, chunks: Iterable[bytes]) -> Record:
         request, limits = self._request, self._limits
         size = limits.size if request.length is None else request.length
         try:
             limits.check(size)
             self._reserve(limits.encoder_bytes(size))
-            return compress(self._chunks(CHUNK_BYTES), size, limits)
+            return compress(chunks, size, limits)
         except (TooLarge, Unavailable):
             # Drain the body here: a state can be larger than what the worker drains after a rejected request, and a
             # client that is still sending would see a TCP reset instead of the error.
@@ -141,9 +203,16 @@ class StateRequest:
             self._limits.check(record.size, len(record.compressed), LOCKABLE)
         return record
 
-    def _load(self) -> tuple[Record, str | None]:
+    def _has_state(self, key: str) -> bool:
         try:
-            found = self._cp.read(self._key, self._admit)
+            self._authorize(key)
+            return self._load(key)[0].size > 0
+        except (Forbidden, BadValue):
+            return False
+
+    def _load(self, key: str) -> tuple[Record, str | None]:
+        try:
+            found = self._cp.read(key, self._admit)
         except NotFound:
             return Record(), None
         return Record.decode(found.value or b""), found.version

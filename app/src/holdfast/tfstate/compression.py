@@ -89,10 +89,8 @@ def compress(chunks: Iterable[bytes], expected_size: int, limits: Limits) -> Rec
         limits.check(size, len(compressed))
     compressed += encoder.flush()
     limits.check(size, len(compressed))
-    # Reject anything but a state. A client configured for GitLab's backend (lock_method = "POST") would otherwise
-    # overwrite the state with its lock data.
     if not _STATE.match(head):
-        raise BadValue("the body is not a state: send a state file, and leave lock_method at its default")
+        raise BadValue("the body is not a state: send a state file")
     if braces.depth or braces.in_string:
         raise BadValue("the state's JSON is incomplete: send the whole file")
     serial = _SERIAL.match(head)

@@ -73,6 +73,19 @@ class Record:
             self._require_holder(lock_id)
         return Record(self.compressed, self.size)
 
+    def released(self, lock: Lock) -> Record:
+        """Return this record after an unlock request with this lock data. Raises Conflict.
+
+        A run sends its "Who", and repeats the request if the reply is lost. Another run may hold the lock by then, and
+        an error would advise the user to force-unlock that one. A force-unlock has no "Who", and fails on a wrong ID.
+        """
+        if lock.get("Who") and not self.is_held_by(lock):
+            return self
+        return self.unlocked(lock["ID"])
+
+    def is_held_by(self, lock: Lock) -> bool:
+        return self.lock is not None and self.lock["ID"] == lock["ID"]
+
     def saved(self, state: Record, lock_id: str | None) -> Record:
         """Return this record with a new state. Raises Conflict for a wrong ``lock_id`` or an older serial."""
         self._require_holder(lock_id)
