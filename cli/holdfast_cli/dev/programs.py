@@ -82,6 +82,14 @@ def prepare_benchmark(report: Report) -> None:
         etcd.symlink_to(machine.unpacked(report, "etcd-server", "trixie") / "usr/bin/etcd")
 
 
+def prepare_syslog_ng(report: Report) -> list[str]:
+    """Unpack Debian 13's syslog-ng, which only long tests need, and return the command that runs it."""
+    libraries = ("libatomic1", "libcap2", "libglib2.0-0t64", "libivykis0t64", "libjson-c5", "libnet1", "libpcre2-8-0")
+    _with_libraries(report, "syslog-ng", "syslog-ng-core", "usr/sbin/syslog-ng", (*libraries, "libsystemd0", "libwrap0"))
+    [module] = (paths.VENV / "debian/syslog-ng-core").rglob("libafsocket.so")
+    return [str(paths.VENV / "bin/syslog-ng"), f"--module-path={module.parent}"]
+
+
 def _edge(report: Report) -> None:
     """Put Debian 13's HAProxy, the version that the edges run, into .venv/bin."""
     libraries = ("libcrypt1", "liblua5.4-0", "libopentracing-c-wrapper0t64", "libopentracing1", "libpcre2-8-0")
@@ -108,8 +116,9 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
     files = machine.unpacked(report, package, "trixie", common + libraries)
     [loader] = (files / "usr").glob("lib*/ld-linux-*.so.*")
     [found] = (files / "usr/lib").glob("*/libc.so.6")
+    search = f"{found.parent}:{files}/usr/lib/{name}"  # the second is for the program's private libraries
     # Pass --argv0, because Redis decides from its program name whether to run as the server or as a file checker.
-    program.write_text(f'#!/bin/sh\nexec {loader} --library-path {found.parent} --argv0 {program} {files}/{path} "$@"\n')
+    program.write_text(f'#!/bin/sh\nexec {loader} --library-path {search} --argv0 {program} {files}/{path} "$@"\n')
     program.chmod(0o755)
 
 

@@ -222,6 +222,32 @@ def test_the_collector_starts_a_new_line_after_an_incomplete_one(chain):
     assert json.loads(max(day.parent.iterdir()).read_text().splitlines()[-1])["number"] == 1
 
 
+def test_a_hole_larger_than_a_request_does_not_stop_shipping(chain):
+    chain.write(1)
+    with chain.log.open("ab") as log:
+        log.write(bytes((2 << 20) - 10))
+    chain.write(2)
+    chain.collect()
+    chain.send()
+    assert set(chain.wait_for_all().values()) == {1}
+
+
+@pytest.mark.parametrize("kept", [5, 3000], ids=["header", "middle"])
+def test_a_damaged_compressed_log_does_not_stop_shipping(chain, kept):
+    (chain.place / "state/sent.json").write_text('["a file that has expired", 0]')
+    for number in (1, 2):
+        chain.write(2000)
+        chain.rotate(number)
+    os.truncate(f"{chain.log}-20260101-1.gz", kept)
+    chain.write(1)
+    chain.collect()
+    chain.send()
+    chain.wait_until_recorded()
+    numbers = {line["number"] for line in chain.collected()}
+    assert numbers >= set(range(2001, 4002)) and (500 in numbers) == (kept > 5)
+    assert chain.processes.output("send").count("LOG_DAMAGED") == 1
+
+
 def test_a_line_appended_to_a_rotated_file_is_delivered(chain):
     """rsyslog keeps writing to the old file until it is signalled."""
     chain.collect()

@@ -1,11 +1,14 @@
-"""Log forwarding, with Debian's rsyslogd as the TLS receiver."""
+"""Log forwarding, with Debian's rsyslogd and syslog-ng as TLS receivers."""
 
 import json
 import signal
 
 import pytest
+from holdfast_cli.dev.programs import prepare_syslog_ng
+from holdfast_cli.progress import Report
 from local_servers import listens
 from plays import run_play
+from role_modules import load_file
 from test_log_collection import Recorder, chain, processes, rsyslogd, wait_for  # noqa: F401 - fixtures
 
 RECEIVER = r"""
@@ -15,6 +18,14 @@ module(load="imtcp" streamDriver.name="ossl" streamDriver.mode="1" streamDriver.
 input(type="imtcp" address="127.0.0.1" port="{port}")
 template(name="line" type="string" string="%msg%\n")
 if $hostname == "a1" and $app-name == "holdfast" then action(type="omfile" file="{place}/received" template="line")
+"""
+SYSLOG_NG = r"""@version: current
+log {{
+    source {{ {source}(ip(127.0.0.1) port({port}) transport(tls) log-msg-size({limit}) use-dns(no) flags(store-raw-message)
+        tls(key-file("{tls}/tls.key") cert-file("{tls}/tls.crt") peer-verify(optional-untrusted))); }};
+    rewrite {{ subst('^[^{{]*|\n', '', value(RAWMSG) flags(global)); }};
+    destination {{ file("{place}/received" template("$RAWMSG\n")); }};
+}};
 """
 
 
@@ -33,6 +44,15 @@ class Forwarding:
         (self.place / "receiver.conf").write_text(config)
         self.processes.start("receiver", *rsyslogd(self.place / "receiver.conf"))
         wait_for(lambda: listens(self.host.port), self.place / "receiver.log")
+
+    def start_syslog_ng(self, source: str, limit: int) -> None:
+        place, port = self.place, self.host.port
+        command = prepare_syslog_ng(Report("syslog-ng", 1, place))
+        config = SYSLOG_NG.format(place=place, tls=place / "registry.ops1", port=port, source=source, limit=limit)
+        (place / "cfgfile").write_text(config)
+        files = [f"--{name}={place / name}" for name in ("cfgfile", "persist-file", "pidfile", "control")]
+        self.processes.start("receiver", *command, "--foreground", "--stderr", "--no-caps", *files)
+        wait_for(lambda: listens(port), place / "receiver.log")
 
     def received(self) -> list[dict]:
         return [json.loads(line) for line in (self.place / "received").read_text().split("\n")[:-1]]
@@ -96,6 +116,39 @@ def test_logs_do_not_count_as_delivered_after_a_tls_failure(forwarding, authenti
     forwarding.start(**settings)
     forwarding.wait_for_failure()
     assert forwarding.metric() == 0 and forwarding.received() == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("source", "limit"), [("network", 65536), ("network", 8192), ("syslog", 8192), ("syslog", 2048)])
+def test_syslog_ng_receives_every_line_around_a_long_one(forwarding, source, limit):
+    """network() splits at newlines. syslog() counts octets, and disconnects on a message over its limit."""
+    forwarding.start_syslog_ng(source, limit)
+    forwarding.host.write(100)
+    forwarding.host.write(1, message="x" * 9000)
+    forwarding.host.write(1)
+    forwarding.start()
+    forwarding.wait_for_all()
+    assert [line["number"] for line in forwarding.received() if line.get("truncated")] == [101]
+
+
+AWKWARD = {
+    "long message": json.dumps({"event": "E", "message": 'é"\U0001f600\x01' * 3000}).encode(),
+    "other long fields": json.dumps({"event": "E", "key": "k" * 9000, "nodes": ["n"] * 3000}).encode(),
+    "malformed time": b'{"event": "E", "ts": "2026-05Z"}',
+    "invalid text": b'{"event": "E", "message": "\xff \\ud800"}',
+    "torn": b'{"ts": "2026-05-01T1',
+    "not an object": b"[" * 9000,
+}
+
+
+@pytest.mark.parametrize("case", AWKWARD)
+def test_any_line_becomes_one_valid_frame(case):
+    [frame] = load_file("roles/logs/files/holdfast-logs-send").syslog_frames(AWKWARD[case], "a1", "audit", 8192)
+    length, message = frame.split(b" ", 1)
+    assert len(frame) <= 8192 and int(length) == len(message) == message.index(b"\n") + 1
+    entry = json.loads(message.removeprefix(b"<134>1 - a1 holdfast - audit - ").decode())
+    assert entry.get("event") == "E" or AWKWARD[case].decode().startswith(entry["message"])
+    assert entry.get("truncated", False) == (len(AWKWARD[case]) > 8192)
 
 
 def test_preflight_refuses_bad_settings(tmp_path):
