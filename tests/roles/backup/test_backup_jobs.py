@@ -410,3 +410,24 @@ def test_each_data_subset_is_checked_once_a_week(keep):
 )
 def test_only_valid_arguments_are_accepted(keep, given, usable):
     assert keep.usable(given) is usable
+
+
+def test_remote_metadata_is_downloaded_again_once_a_week(keep, machine, monkeypatch):
+    keep.SETTINGS.write_text(json.dumps(json.loads(keep.SETTINGS.read_text()) | {"repository": "s3:stub", "hosts": ["a1"]}))
+    for subset, cached in (("1/7", False), ("2/7", True)):
+        machine.answer()
+        monkeypatch.setattr(keep, "part", lambda *_, subset=subset: subset)
+        assert keep.main(["retain"]) == 0
+        assert ["--with-cache" in call for call in machine.calls if "check" in call] == [cached]
+
+
+def test_an_upload_names_the_previous_snapshot_as_its_parent(host, machine):
+    machine.answer(("collect", 0, COLLECTED), ("--json", 0, '{"snapshot_id": "abc"}'))
+    assert host.main("db_g1") == host.main("db_g1") == 0
+    assert "--parent abc" in " ".join(machine.calls[-1])
+
+
+def test_an_upload_removes_stale_locks_and_tries_again(host, machine):
+    machine.answer(("collect", 0, COLLECTED), ("--retry-lock=0s", 11, "locked"))
+    assert host.main("db_g1") == 0
+    assert machine.subcommands()[-3:] == ["backup", "unlock", "backup"]
