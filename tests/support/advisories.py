@@ -8,7 +8,7 @@ from pathlib import Path
 
 
 def install_scanner(place: Path) -> str:
-    """Install osv-scanner and return its path. The version is pinned, because the database's layout differs between versions."""
+    """Install osv-scanner and return its path."""
     assert shutil.which("micromamba"), "put micromamba on PATH: it installs osv-scanner"
     subprocess.run(["micromamba", "create", "-yq", "--prefix", place / "osv", "--channel", "conda-forge", "osv-scanner=2.2.2"], check=True)
     return str(place / "osv/bin/osv-scanner")

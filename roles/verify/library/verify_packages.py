@@ -2,7 +2,6 @@
 """Checks the Python packages of a host's running containers for known vulnerabilities, with osv-scanner on the control machine."""
 
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -14,7 +13,20 @@ from ansible.module_utils.basic import AnsibleModule
 
 #: A package with known vulnerabilities, which every scan must report. Otherwise a scanner with an empty database would pass.
 CANARY = ("pyyaml", "5.1")
+#: The subdirectory of the offline database: from osv-scanner 2.5 on, and before.
+LAYOUTS = ("osv-scalibr", "osv-scanner")
 Package = tuple[str, str]
+
+
+def offline_options(database: str, scratch: str) -> list[str]:
+    """Links the newest database into `scratch` in every layout, so that any version of the scanner finds it."""
+    archives = [path for name in LAYOUTS if (path := Path(database, name, "PyPI/all.zip")).is_file()]
+    if not archives:
+        raise ValueError(f"{database} has no PyPI/all.zip below {' or '.join(LAYOUTS)}: download the advisory database")
+    newest = max(archives, key=lambda path: path.stat().st_mtime)
+    for name in LAYOUTS:
+        Path(scratch, name).symlink_to(newest.parents[1].absolute())
+    return ["--offline", f"--local-db-path={scratch}"]  # 2.5.0 ignores OSV_SCANNER_LOCAL_DB_CACHE_DIRECTORY
 
 
 def scan(packages: set[Package], scanner: str, database: str) -> dict[Package, list[dict[str, Any]]]:
@@ -23,9 +35,9 @@ def scan(packages: set[Package], scanner: str, database: str) -> dict[Package, l
     with tempfile.TemporaryDirectory() as directory:
         lockfile = Path(directory, "packages.json")
         lockfile.write_text(json.dumps({"results": [{"packages": entries}]}))
-        command = [scanner, "scan", "source", "--format=json", f"--lockfile=osv-scanner:{lockfile}", *(["--offline"] if database else [])]
-        environment = os.environ | {"OSV_SCANNER_LOCAL_DB_CACHE_DIRECTORY": database}
-        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)
+        command = [scanner, "scan", "source", "--format=json", f"--lockfile=osv-scanner:{lockfile}"]
+        command += offline_options(database, directory) if database else []
+        done = subprocess.run(command, capture_output=True, text=True, timeout=300)
     if done.returncode not in (0, 1):  # 1: it found vulnerabilities
         raise ValueError(f"osv-scanner exited with {done.returncode}: {''.join(done.stderr.splitlines()[-1:])}")
     reported = [entry for result in json.loads(done.stdout)["results"] or [] for entry in result["packages"]]

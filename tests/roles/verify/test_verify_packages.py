@@ -23,8 +23,9 @@ def scanner(tmp_path_factory):
     return install_scanner(tmp_path_factory.mktemp("scanner"))
 
 
-def test_a_missing_scanner_warns_and_a_broken_one_fails():
-    assert [verdict(program) for program in ("/nonexistent", "true", "false")] == ["WARN", "FAIL", "FAIL"]
+def test_a_missing_scanner_warns_and_a_broken_one_fails(tmp_path):
+    database = write_database(tmp_path, CANARY)
+    assert [verdict(program, database) for program in ("/nonexistent", "true", "false")] == ["WARN", "FAIL", "FAIL"]
 
 
 @pytest.mark.long
@@ -44,6 +45,15 @@ def test_a_missing_scanner_warns_and_a_broken_one_fails():
 )
 def test_the_real_scanner_gives_the_expected_checklist_verdicts(scanner, tmp_path, advisories, options, expected):
     assert verdict(scanner, **{"database": write_database(tmp_path, advisories)} | options) == expected
+
+
+@pytest.mark.long
+def test_a_database_from_a_newer_scanner_is_preferred_to_an_outdated_one(scanner, tmp_path):
+    write_database(tmp_path, CANARY | {"flask": None})
+    (tmp_path / "osv-scanner").rename(tmp_path / "osv-scalibr")
+    database = write_database(tmp_path, CANARY)
+    os.utime(tmp_path / "osv-scanner/PyPI/all.zip", (0, 0))
+    assert verdict(scanner, database) == "WARN"
 
 
 @pytest.mark.long
