@@ -220,7 +220,7 @@ def test_a_restored_certificate_serves_until_an_order_succeeds(acme, monkeypatch
     assert acme.delivered() != before
 
 
-def test_the_timer_backs_off_only_while_there_is_a_certificate(acme, monkeypatch):
+def test_the_timer_backs_off_except_in_the_first_day_without_a_certificate(acme, monkeypatch):
     a1 = acme.hosts[0]
 
     def reaches_the_server(trigger: str = "holdfast-acme.timer") -> bool:
@@ -236,6 +236,9 @@ def test_the_timer_backs_off_only_while_there_is_a_certificate(acme, monkeypatch
     assert reaches_the_server() and not reaches_the_server()
     acme.chain.unlink()
     assert reaches_the_server() and reaches_the_server()
+    for file in acme.chain.parent.iterdir():
+        os.utime(file, (0, 0))
+    assert reaches_the_server() and not reaches_the_server()
     acme.use_server(acme.url)
     succeeded(acme.order())
 
