@@ -45,6 +45,11 @@ jobs:
           fetch-depth: 0  # the tests read the released commits
           persist-credentials: false
 
+      # Runners promise 14 GB, all of which the lab and the proofs' snapshot need.
+      - name: Free disk space
+        if: matrix.arguments != '--fast' && runner.environment == 'github-hosted'
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+
       # The proof groups `tooling` and `newest` use micromamba to install actionlint, OpenTofu and the newest Python.
       - uses: mamba-org/setup-micromamba@v2
         if: startsWith(matrix.arguments, 'proofs')

@@ -31,6 +31,12 @@ RUN rm -f /etc/apt/apt.conf.d/docker-clean \
  && touch /etc/apt/sources.list && cat /etc/apt/sources.list >> /tmp/lab.list && mv /tmp/lab.list /etc/apt/sources.list \
  && apt-get clean
 
+# The machine's AppArmor profiles attach by path, even in an unconfined container. Ubuntu's profile for its own rsyslogd
+# denies Holdfast's files, so have dpkg install the lab's at another path. AppArmor matches the target of a link.
+RUN mkdir -p /usr/libexec/lab \
+ && dpkg-divert --local --rename --divert /usr/libexec/lab/rsyslogd --add /usr/sbin/rsyslogd \
+ && ln -s ../libexec/lab/rsyslogd /usr/sbin/rsyslogd
+
 COPY boot.sh /boot.sh
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/bin/sh", "/boot.sh"]
