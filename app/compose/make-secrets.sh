@@ -12,12 +12,7 @@ if [ "$(LC_ALL=C tr -d '\000' < .env | wc -c)" -ne "$(wc -c < .env)" ]; then
   echo "make-secrets: .env is saved as UTF-16 (\"Unicode\"): save it as UTF-8" >&2; exit 2
 fi
 
-# Normalize .env as Compose does, whichever editor wrote it: strip the byte-order mark, Windows line endings, `export`,
-# spaces around names and values, trailing comments and quotes.
-mark=$(printf '\357\273\277')
-lines=$(LC_ALL=C tr -d '\r' < .env | LC_ALL=C sed -e "1s/^$mark//" -e 's/^[[:blank:]]*//' -e 's/^export[[:blank:]]*//' -e 's/[[:blank:]]*=[[:blank:]]*/=/' \
-  -e 't quoted' -e ': quoted' -e 's/=\(["'\'']\)\(.*\)\1[[:blank:]]*\(#.*\)\{0,1\}$/=\2/' -e t \
-  -e 's/[[:blank:]]\{1,\}#.*$//' -e 's/[[:blank:]]*$//')
+lines=$(sh compose/normalize-env.sh < .env)
 
 # Warn about the names in .env that neither this script nor compose.yaml reads, and those that are set twice.
 names=$(printf '%s\n' "$lines" | sed -n 's/^\([A-Za-z_][A-Za-z0-9_-]*\)[=:].*/\1/p')
