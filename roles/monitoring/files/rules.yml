@@ -260,7 +260,7 @@ groups:
         labels: {severity: critical, part_of: holdfast}
         annotations:
           summary: "{{ $labels.node }} failed to write its append-only file (AOF)."
-          notice: "The node rejects writes, or cannot restart because its append-only file is incomplete."
+          notice: "The node cannot rewrite its append-only file, which keeps growing. It stops accepting writes once an append fails too."
           first: "df -h /srv/holdfast; docker logs --tail 50 {{ $labels.node }}"
           runbook_url: docs/alerts/NodeDiskWriteFailed.md
       # increase() misses a counter that rose before its first scrape, so the second half of the expression catches new series. That half ignores the label

@@ -12,7 +12,7 @@ CODES: dict[str, tuple[str, ...]] = {
     "MonitoringBroken": ("warning", "None for clients. Alerts may be missed."),
     "NoRegionServes": ("critical", "Total outage."),
     "NoStandby": ("warning", "None now. If the active region is lost, its data can be recovered only from backups."),
-    "NodeDiskWriteFailed": ("critical", "The node rejects writes, or cannot restart because its append-only file is incomplete."),
+    "NodeDiskWriteFailed": ("critical", "The node cannot rewrite its append-only file, which keeps growing. It stops accepting writes once an append fails too."),
     "NodeDown": ("warning", "Minor. The other nodes are serving."),
     "NodeMemoryNearlyFull": ("warning", "None below the memory limit. At the limit, the node rejects writes."),
     "NodeNotVoting": ("warning", "None, as long as the other nodes form a quorum."),
