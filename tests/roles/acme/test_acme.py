@@ -230,6 +230,7 @@ def test_the_timer_backs_off_except_in_the_first_day_without_a_certificate(acme,
         assert done.returncode != 0 and "rejectedIdentifier" in done.stderr, done.stderr
         return logged != [log.read_text() for log in a1.root.glob("pebble*.log")]
 
+    succeeded(acme.order())
     acme.use_server(acme.start_pebble(domainBlocklist=NAMES))
     assert reaches_the_server() and not reaches_the_server() and reaches_the_server(trigger="")
     os.utime(acme.chain.with_name("attempted"), (0, 0))
