@@ -11,6 +11,7 @@ client load. Half of the keys are CP and half AP. Each row is printed as soon as
     backup      `holdfast backup collect` of that AOF
     restore     `holdfast backup restore`, and loading the result
     repair      `holdfast repair` of an empty node from two others
+    verify      the verification of that node after a restart, which `holdfast repair --all` runs here
     full sync   from the start of an empty replica until its link is up and its AOF is written
     settle      `holdfast region settle` after a promotion, with 1% of the keys missing on each node
     AP merge    one zone's `holdfast replicate` merging the two other promoted nodes
@@ -76,6 +77,7 @@ class Envelope:
             self.restart()
             self.restore()
             self.repair()
+            self.verify()
             self.full_sync()
             self.fail_over()
         finally:
@@ -137,6 +139,16 @@ class Envelope:
         self.data.check(self.third, self.data.numbers)
         client = client_of(self.third)
         wait_for("the repaired node's last rewrite", lambda: not rewriting(client), PATIENCE_SEC, 0.1)
+
+    def verify(self) -> None:
+        for source in (self.first, self.second):  # earlier steps restarted them, and no replicator has verified them
+            client_of(source).hset(GUARD, "verified", client_of(source).info("server")["run_id"])
+        self.third.kill()
+        start(self.third)
+        with self.step("verify") as row:
+            row["peak_mib"] = self.holdfast("repair", "--all")
+        if not client_of(self.third).hexists(GUARD, "verified_ms"):
+            raise RuntimeError(f"{self.third.name} was not verified")
 
     def full_sync(self) -> None:
         primary = [f"replicaof 127.0.0.1 {self.first.port}", "masteruser tester", f"masterauth {PASSWORD}"]

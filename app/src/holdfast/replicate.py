@@ -33,6 +33,7 @@ from .nodes.pool import Nodes, Result
 from .region.horizon_watch import HorizonWatch
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
+from .repair.verifier import BackgroundVerify
 from .settings import AgentSettings, NodeSettings, Settings
 from .telemetry import logs
 from .telemetry.audit import Audit
@@ -71,6 +72,8 @@ class Replicator:
             threading.Thread(target=self._pull, args=(p,), name=f"pull-{p.origin}", daemon=True) for p in self._pullers
         ]
         self._threads.append(BackgroundSettle(settings, nodes, self._stop).thread)
+        self._verifier = BackgroundVerify(settings, nodes, self._held, self._stop)
+        self._threads += self._verifier.threads
         check = DivergenceCheck(settings, nodes, metrics, horizon, self._counters.twins)
         self._threads.append(
             threading.Thread(target=check.run, args=(self._held, self._stop), name="divergence", daemon=True)
@@ -82,12 +85,14 @@ class Replicator:
         for thread in self._threads:
             thread.start()
         self._nodes.every_second(self._housekeeping)
+        self._nodes.every_second(self._verifier.wake)
 
     def stop(self) -> None:
         """Finish the running rounds and give the lease back."""
         with self._lease_lock:
             self._stop.set()
             self._held.set()  # wakes the pullers that wait for the lease
+        self._verifier.wake()
         for outbox in self._outboxes.values():
             outbox.stop()
         for thread in self._threads:

@@ -29,7 +29,7 @@ def test_every_step_is_measured_and_a_key_uses_at_most_50_percent_more_memory_th
     rows = {row["step"]: row for row in map(json.loads, done.stdout.splitlines())}
     for mode in ("cp", "ap"):
         assert 1 < rows[f"memory, {mode}"]["bytes_per_key"] / rows["memory, plain"]["bytes_per_key"] <= 1.5
-    for step in ("rewrite", "restart", "backup", "restore", "repair", "full sync", "settle", "AP merge"):
+    for step in ("rewrite", "restart", "backup", "restore", "repair", "verify", "full sync", "settle", "AP merge"):
         assert rows[step]["seconds"] > 0
         assert 5 < rows[step]["peak_mib"] < 100
     assert not list(tmp_path.iterdir())

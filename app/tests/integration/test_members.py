@@ -195,6 +195,7 @@ def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
     """
     first = cluster.nodes["db_g1"].client().hgetall("holdfast:guard")
     del first[b"confirmed"]
+    first[b"verified"] = cluster.nodes["db_g4"].client().info("server")["run_id"]
     cluster.nodes["db_g4"].client().hset("holdfast:guard", mapping=first | {b"node": "db_g4"})
     for name in ("db_g4", *moved):
         cluster.nodes[name].client().hset(

@@ -83,10 +83,9 @@ def test_a_value_older_than_the_collection_floor_is_readable_while_one_of_its_tw
     cluster: Cluster,
 ) -> None:
     app, _ = start(cluster)
-    cluster.nodes["db_g3"].kill()
-    assert app.write("old", "value").status == 200  # db_g3 misses this write
-    cluster.nodes["db_g3"].start()
-    wait_for("db_g3 votes", lambda: app.write("later", "x").json.get("acks") and len(registers(cluster)) == 3)
+    assert app.write("old", "value").status == 200
+    wait_for("on all nodes", lambda: registers(cluster) == dict.fromkeys(cluster.nodes, 1))
+    cluster.nodes["db_g3"].client().delete("cp:old")  # as if it had missed the write; a restart would catch it up
     app.delete("later")
     wait_for("the floor has passed the value", lambda: cluster.nodes["db_g3"].client().hget("holdfast:cp", "floor"))
     wait_for("no lock", lambda: not cluster.nodes["db_g3"].client().hget("holdfast:cp", "locked"))

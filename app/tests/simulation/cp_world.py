@@ -59,6 +59,7 @@ class Result:
 class CpWorld:
     #: How long faults are injected, and the minimum and maximum pause between faults.
     length, fault_rest = LENGTH, (10, 50)
+    node_type, instance_type = SimNode, Instance
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         self.events = Events(seed, trace)
@@ -67,8 +68,10 @@ class CpWorld:
         self.network = Network(self.events)
         self.names = tuple(f"n{i}" for i in range(self._size()))
         guards = {n: Guard(MEMBER, REGION, n, 1, 1, f"first-{n}", recorded(self.names)) for n in self.names}
-        self.nodes = {n: SimNode(n, guards[n], self.events, controls) for n in self.names}
-        self.instances = [Instance(f"i{i}", REGION, self.nodes, self.events, self.network, controls) for i in range(2)]
+        self.nodes = {n: self.node_type(n, guards[n], self.events, controls) for n in self.names}
+        self.instances = [
+            self.instance_type(f"i{i}", REGION, self.nodes, self.events, self.network, controls) for i in range(2)
+        ]
         self.operator = Operator(REGION, self.nodes, self.events, self.network, controls)
         self.collectors = [
             Collector(f"collect-{n}", REGION, n, self.nodes, self.events, self.network, controls)

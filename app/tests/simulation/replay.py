@@ -3,7 +3,7 @@
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
 promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-hot,
 conditional-changing and conditional-promoted (CP in data format 2), expiry (early collection, then a failover or
-recovery).
+recovery), disk and disk-restarts (CP with a bad disk, and with verifications that are cut short).
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ def main() -> int:
     from changing_world import ChangingWorld
     from conditional_world import WORLDS
     from cp_world import CpWorld
+    from disk_world import DiskWorld, RestartsWorld
     from edited_world import EditedWorld
     from expiry_world import ExpiryWorld
     from promoted_ap_world import PromotedApWorld
@@ -29,6 +30,8 @@ def main() -> int:
 
     worlds = {
         "cp": CpWorld,
+        "disk": DiskWorld,
+        "disk-restarts": RestartsWorld,
         "edited": EditedWorld,
         "changing": ChangingWorld,
         "ap": ApWorld,

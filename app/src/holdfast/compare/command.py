@@ -8,7 +8,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from enum import IntEnum
 from typing import Any
 
@@ -18,6 +18,8 @@ from ..nodes.guard import membership_mismatch
 from ..nodes.poll import RegionNodes, with_current_members
 from ..nodes.status import Statuses
 from ..region.scan import Reads
+from ..repair.plan import Stopped
+from ..repair.verifier import finish_verification
 from ..settings import NodeSettings
 from ..telemetry import logs
 from ..telemetry.audit import Audit
@@ -45,6 +47,9 @@ def execute(arguments: Namespace) -> int:
     hide = Audit(*settings.load_audit(os.environ)).hide
     logs.configure("ERROR", {"mode": "compare"}, sys.stderr)
     key = None if arguments.key is None else f"{arguments.face}:{arguments.key}".encode("utf-8", "surrogateescape")
+    if arguments.heal:
+        with suppress(Stopped):  # the node is then reported as unread
+            finish_verification(config)
     with ExitStack() as stack:
         healer = stack.enter_context(Healer(settings.load(os.environ))) if arguments.heal else None
         return Command(config, hide, key, arguments.json).run(healer)

@@ -31,6 +31,9 @@ promise or an expired value, the operation ends as ``BLOCKED`` and a ballot take
 and a larger floor may have collected such a promise, so its reply does not count either. That case does not start a
 ballot: it also occurs in data format 1, and a ballot would write format 2.
 
+Damage (cp/damage.py): replies with the largest tag must have the same content. If they differ, the query waits for more
+nodes and drops the replies that are outvoted. In a tie it fails rather than guess.
+
 Decisions: ``NO_QUORUM`` is given only when no node can hold what this operation wanted to write: either no store
 was ever requested, or every node said for certain that it did not execute it. ``UNKNOWN``: a store was requested and
 a majority did not confirm.
@@ -46,6 +49,7 @@ from operator import attrgetter
 from ..kinds import Kind, parse
 from ..versions import NO_TAG, VALUE, epoch_of, next_tag
 from .contract import Floored, NotDone, Query, Register, Reply, Request, Store
+from .damage import DAMAGED, outvoted
 
 EMPTY = Register(NO_TAG, VALUE, None)
 TAGS, CLOCKS, VALUES = Query(want_value=False), Query(want_value=False, clock=True), Query(want_value=True)
@@ -99,6 +103,8 @@ class Operation(ABC):
     #: The largest promise, and the node clocks, from the query phase.
     _promise = NO_TAG
     _clocks: tuple[int, ...] = ()
+    #: The nodes whose content was outvoted.
+    damaged: tuple[str, ...] = ()
 
     def __init__(self, nodes: tuple[str, ...], unsettled_epoch: int = 0) -> None:
         if len(set(nodes)) != len(nodes) or not nodes:
@@ -134,9 +140,9 @@ class Operation(ABC):
                 self._clocks += (reply.clock_ms,)
             if reply.promise > self._promise:
                 self._promise = reply.promise
-            if self._heard_enough():
+            if self._heard_enough() and self._contents_agree():
                 return self._after_query()
-            if self._failed and self._hopeless():
+            if (self._failed or len(self._replies) == len(self._nodes)) and self._hopeless():
                 self._fail()
             return None
         if reply.promise > self._target.tag or reply.floor > self._target.tag:
@@ -175,6 +181,26 @@ class Operation(ABC):
             return False
         everybody = len(self._replies) == len(self._nodes)
         return everybody or not self._unsettled_epoch or epoch_of(self._largest().tag) >= self._unsettled_epoch
+
+    def _contents_agree(self) -> bool:
+        """Whether a majority remains after dropping the replies whose content under the largest tag is outvoted."""
+        first, *others = self._replies.values()
+        if others.count(first) == len(others):
+            return True
+        wrong, holders = self._contradicted()
+        if len(wrong) == holders:
+            return False
+        for node in wrong:
+            del self._replies[node]
+            self._failed[node] = DAMAGED
+        self.damaged += tuple(wrong)
+        return len(self._replies) >= self.majority
+
+    def _contradicted(self) -> tuple[list[str], int]:
+        """Return the outvoted holders of the largest tag, and the number of all its holders."""
+        tag = self._largest().tag
+        contents = {n: (r.kind, r.value) for n, r in self._replies.items() if r.tag == tag}
+        return outvoted(contents), len(contents)
 
     def _refused_by_all(self) -> bool:
         return len(self._failed) == len(self._nodes) and all(f.certain for f in self._failed.values())
@@ -220,6 +246,8 @@ class Operation(ABC):
     def _reasons(self) -> tuple[str, ...]:
         answered = self._replies if self._querying else self._acks
         silent = [f"{n}: timed out" for n in self._nodes if n not in self._failed and n not in answered]
+        if self._querying and self._replies and (tied := self._contradicted()[0]):
+            silent.append(f"{', '.join(sorted(tied))} hold different contents under one version")
         if self._querying and self._unsettled_epoch:
             silent.append("all nodes are required until the promoted replicas have settled")
         return tuple(f"{n}: {f.reason}" for n, f in sorted(self._failed.items())) + tuple(silent)
@@ -245,6 +273,9 @@ class Write(Operation):
 
     def start(self) -> Send:
         return Send(1, self._nodes, CLOCKS if self._ttl_ms else TAGS)
+
+    def _contents_agree(self) -> bool:
+        return True  # a write queries only tags
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)

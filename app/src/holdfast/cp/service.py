@@ -40,6 +40,8 @@ from .storage import UNINDEXED, RedisRegisters
 
 #: Attempts per operation while guards are changing, and the pause between them.
 ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
+#: How long an instance stays ready while the nodes are split between membership epochs. Requests wait for the raise.
+RAISE_READY_SEC = 1.5
 #: How many times a write's store is repeated when guards change during it.
 CONFIRMS = 3
 #: No new ballot or read starts in this final fraction of the timeout, because an operation that hits the deadline drops
@@ -149,7 +151,14 @@ class CpService:
             return withheld
         names, voters = self._nodes.guards.quorum()
         voting = [n for n in voters if self._nodes.answering(n)]
-        return None if len(voting) > len(names) // 2 else NoQuorum.code
+        if len(voting) > len(names) // 2:
+            return None
+        return None if self._raise_just_began() else NoQuorum.code
+
+    def _raise_just_began(self) -> bool:
+        nodes, book = self._nodes, self._nodes.guards
+        raising = book.raising(lambda node: nodes.answering(node) and node not in book.distrusted)
+        return raising and time.monotonic() - nodes.changed_at < RAISE_READY_SEC
 
     def lacks_room(self, full: Collection[str]) -> bool:
         """Whether there is a quorum now, but would be none without the ``full`` nodes."""
@@ -262,6 +271,8 @@ class CpService:
             operation = begin(names, epoch, unsettled(voters))
             storage = RedisRegisters(self._nodes, voters, reading or isinstance(operation, Read))
             decision = _Run(key, operation, storage, deadline, admit, self.mailbox).decide(operation.start())
+            for node in operation.damaged:
+                self._nodes.report_damage(node)
             since = version
             for _again in range(CONFIRMS):
                 if not isinstance(operation, Write) or decision.verdict is not Verdict.UNKNOWN or book.version == since:
@@ -273,8 +284,9 @@ class CpService:
                 break
             # Retry only if guards are changing or have changed. Check ``raising`` before ``version``, so that a change
             # that finishes between the two checks is not missed. Several retries may be needed, because settling after
-            # a failover changes every guard twice.
-            if not (book.raising(self._nodes.answering) or book.version != version):
+            # a failover changes every guard twice. A distrusted node may have been verified since the last poll.
+            recheck = attempt == 0 and book.distrusted
+            if not (recheck or book.raising(self._nodes.answering) or book.version != version):
                 break
             if attempt:
                 time.sleep(min(RAISE_PAUSE_SEC, remaining))

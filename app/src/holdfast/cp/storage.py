@@ -12,10 +12,11 @@ from ..listing import PAGE_BYTES, bounds
 from ..nodes import scripts
 from ..nodes.command import FULL, Answer, Outcome, script_command
 from ..nodes.group import Member
-from ..nodes.guard import RECOVERING, Guard
+from ..nodes.guard import Guard
 from ..nodes.pool import Nodes
 from ..versions import VALUE
 from .contract import Floored, Listed, NotDone, Prepare, Query, Range, Receiver, Register, Reply, Request, Store
+from .damage import DAMAGED, screened, tag_limit
 from .registers import EMPTY
 
 UNINDEXED = "its key index is not built yet"
@@ -55,9 +56,14 @@ class RedisRegisters:
             script, parse, size = scripts.CP_STORE, partial(stored, register), size + len(value)
             args = (register.tag, register.kind, value, request.vouched)
 
+        limit = tag_limit(self._voters[to[0]].region_epoch)
+
         def answered(node: str, fields: Sequence[Any]) -> None:
             if receiver.wants(phase):
-                receiver.receive(node, phase, parse(*fields))
+                reply = screened(parse(*fields), limit)
+                if reply is DAMAGED:
+                    self._nodes.report_damage(node)
+                receiver.receive(node, phase, reply)
 
         def failed(node: str, outcome: Outcome) -> None:
             receiver.receive(node, phase, _not_done(outcome))
@@ -81,16 +87,17 @@ class RedisRegisters:
             self._nodes.submit(node, script_command(scripts.CP_LIST, [scripts.GUARD], args, receiver.deadline, done))
 
     def _send_to_recovering(self, node: str, key: str, request: Request, deadline: float) -> NotDone:
-        """Handle a request to a non-voting node: always fail it, but forward a store if the node is under repair.
+        """Handle a request to a non-voting node: always fail it, but forward a store to one that is catching up.
 
         Forwarding keeps that node current. It may then hold the value, so the failure is reported as uncertain.
         """
-        reason = f"not voting ({self._nodes.guard_state(node)})"
+        state = "unverified" if node in self._nodes.guards.distrusted else self._nodes.guard_state(node)
+        reason = f"not voting ({state})"
         guard = self._nodes.guards.healing(node)
         if guard is None or not isinstance(request, Store):
             return NotDone(reason, True)
         register = request.register
-        args = [*guard.expectation(RECOVERING), register.tag, register.kind, register.value or b"", ""]
+        args = [*guard.expectation(guard.state), register.tag, register.kind, register.value or b"", ""]
         keys = scripts.cp_keys(key)
         self._nodes.send(node, scripts.CP_STORE, keys, args, deadline, lambda _result: None)
         return NotDone(reason, False)
@@ -136,7 +143,8 @@ def stored(register: Register, held: bytes, first: bytes, second: bytes) -> Repl
     """Parse cp_store.lua's reply for one register: (tag, promise, floor) or ('FLOOR', floor, batch)."""
     if held == b"FLOOR":
         return Floored("floor: the key may have been deleted and collected", True, first.decode(), second.decode())
-    return Reply(register, first.decode(), second.decode())
+    tag = held.decode()
+    return Reply(register if tag == register.tag else Register(tag, VALUE, None), first.decode(), second.decode())
 
 
 def _not_done(outcome: Outcome) -> NotDone:

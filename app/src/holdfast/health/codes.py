@@ -13,6 +13,7 @@ CODES: dict[str, tuple[str, ...]] = {
     "NoRegionServes": ("critical", "Total outage."),
     "NoStandby": ("warning", "None now. If the active region is lost, its data can be recovered only from backups."),
     "NodeDiskWriteFailed": ("critical", "The node cannot rewrite its append-only file, which keeps growing. It stops accepting writes once an append fails too."),
+    "NodeDamaged": ("critical", "None in CP mode while the other nodes are intact. The node's AP data and its backups may be wrong."),
     "NodeDown": ("warning", "Minor. The other nodes are serving."),
     "NodeMemoryNearlyFull": ("warning", "None below the memory limit. At the limit, the node rejects writes."),
     "NodeNotVoting": ("warning", "None, as long as the other nodes form a quorum."),

@@ -77,6 +77,8 @@ class RegionView:
     def voters(self) -> dict[str, Guard]:
         """The largest group of voting nodes that agree on the region and membership epochs."""
         guards = {n: g for n in self.nodes if (g := self.guard(n)) is not None and g.state in VOTING}
+        verified = {n: g for n, g in guards.items() if not self.nodes[n].awaits_verification}
+        guards = verified if len(verified) >= majority(len(self.nodes)) else guards
         pairs = Counter((g.region_epoch, g.membership_epoch) for g in guards.values())
         most = max(pairs, key=lambda pair: (pairs[pair], pair), default=None)
         return {n: g for n, g in guards.items() if (g.region_epoch, g.membership_epoch) == most}
@@ -108,7 +110,7 @@ def diagnose(here: RegionView, there: RegionView) -> tuple[str, list[Finding]]:
         follow = [n for n, s in other.nodes.items() if _is_replicating(s)]
         text += f"; {len(follow)} of {len(other.nodes)} standby replicas are connected"
     lost = list(_active_node_findings(side))
-    return text, [*_quorum(side, usable, lost), *lost, *_standby(side, other)]
+    return text, [*_quorum(side, usable, lost), *lost, *_damaged(side), *_standby(side, other)]
 
 
 def _split_brain(here: RegionView, there: RegionView) -> list[Finding]:
@@ -210,6 +212,13 @@ def _active_node_findings(side: RegionView) -> Iterator[Finding]:
             )
 
 
+def _damaged(side: RegionView) -> Iterator[Finding]:
+    for node, status in side.nodes.items():
+        if status.damaged:
+            summary = f"Damaged data was found on {node} in {side}."
+            yield detected("NodeDamaged", summary, f"holdfast repair {node} --suspect", region=side.name, node=node)
+
+
 def _down(side: RegionView) -> Iterator[Finding]:
     if not side.unseen:
         yield from (_unreachable(side, node) for node, status in side.nodes.items() if not status.reachable)
@@ -266,6 +275,8 @@ def _not_voting_reason(side: RegionView, node: str) -> tuple[str, str]:
         return "its data is lost or cannot be trusted", repair
     if guard.state == FENCED:
         return f"it was fenced at region epoch {guard.region_epoch}", "holdfast region status"
+    if status.awaits_verification and side.guard(node) is not None:
+        return "it restarted, and a replicator has yet to verify its data", f"if this persists: {repair} --suspect"
     if not status.is_confirmed:
         fix = f"holdfast region confirm --epoch {guard.region_epoch} --confirm {side}"
         return "it restarted and awaits confirmation, which normally takes seconds", f"if this persists: {fix}"

@@ -23,7 +23,7 @@ from __future__ import annotations
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 MEMBER = "member"
@@ -54,6 +54,8 @@ class Guard:
     membership_epoch: int
     incarnation: str
     nodes: str = field(default="", compare=False)
+    #: Not stored. If set, a request under this guard fails on a node that awaits verification (nodes/trust.py).
+    must_be_verified: bool = field(default=False, repr=False, compare=False)
     #: The result of ``expectation()`` without arguments, cached because every request needs it.
     _expected: tuple[str, ...] = field(init=False, repr=False, compare=False)
 
@@ -66,7 +68,10 @@ class Guard:
         text = [f.decode("utf-8", "replace") if isinstance(f, bytes) else f for f in fields]
         if len(text) not in (6, 7) or not text[0] or not text[3].isdigit() or not text[4].isdigit():
             return None
-        return Guard(text[0], text[1], text[2], int(text[3]), int(text[4]), *text[5:])
+        return Guard(text[0], text[1], text[2], int(text[3]), int(text[4]), text[5], "".join(text[6:]))
+
+    def if_verified(self) -> Guard:
+        return replace(self, must_be_verified=True)
 
     def expectation(self, *states: str) -> tuple[str, ...]:
         """Return the first six arguments of every guarded script, which describe the guard that the node must have.
@@ -82,7 +87,7 @@ class Guard:
             str(self.region_epoch),
             str(self.membership_epoch),
             self.incarnation,
-            allowed,
+            f"verified,{allowed}" if self.must_be_verified else allowed,
         )
 
 
@@ -172,6 +177,9 @@ class GuardBook:
         self._version = 0
         self._peer_epoch = self._shared_epoch = 0
         self._unconfirmed: set[str] = set()
+        #: The unverified nodes that CP does not count, and those that it counts anyway (nodes/trust.py).
+        self.distrusted: frozenset[str] = frozenset()
+        self.fallback: frozenset[str] = frozenset()
         self._derived: dict[str, tuple[int, Any]] = {}
 
     @property
@@ -235,6 +243,15 @@ class GuardBook:
             self._version += 1
             return True
 
+    def distrust(self, distrusted: frozenset[str], fallback: frozenset[str]) -> bool:
+        """Record which nodes are unverified. Returns whether that changed."""
+        with self._lock:
+            if (distrusted, fallback) == (self.distrusted, self.fallback):
+                return False
+            self.distrusted, self.fallback = distrusted, fallback
+            self._version += 1
+            return True
+
     def unconfirmed(self, node: str) -> bool:
         return node in self._unconfirmed
 
@@ -281,8 +298,10 @@ class GuardBook:
 
     def lacks_record(self, node: str) -> bool:
         """Whether ``node`` is a voter without a recorded membership, which it can get from another voter."""
-        voters = self.voters()
-        return node in voters and not voters[node].nodes and any(g.nodes for g in voters.values())
+        voters, guard = self.voters(), self.known(node)
+        if guard is None or guard.nodes or not self.is_ours(node, guard):
+            return False
+        return (guard.region_epoch, guard.membership_epoch) == self.config() and any(g.nodes for g in voters.values())
 
     def _is_named(self, node: str, guard: Guard | None, states: tuple[str, ...]) -> bool:
         return guard is not None and guard.state in states and guard.region == self._region and guard.node == node
@@ -310,8 +329,11 @@ class GuardBook:
         return max(found, self._peer_epoch)
 
     def _highest_region_epoch(self) -> int:
+        # A distrusted member's guard may be damaged, so it cannot overrule a quorum.
+        doubted = self.distrusted if self.config() else ()
         with self._lock:
-            return max((g.region_epoch for g in self._known.values() if g is not None), default=0)
+            guards = [g for n, g in self._known.items() if g and not (n in doubted and g.state == MEMBER)]
+        return max((g.region_epoch for g in guards), default=0)
 
     def fenced(self) -> bool:
         """Whether this region must not serve. ``withheld`` gives the reason."""
@@ -347,7 +369,9 @@ class GuardBook:
             return "standby"
         if self.differing():
             return "other_nodes"
-        return "unconfirmed" if any(n in self._unconfirmed for n in named) else None
+        # If a quorum is confirmed, it is only split between epochs, as when a restarted node's verification starts.
+        confirmed = sum(n not in self._unconfirmed for n in named)
+        return "unconfirmed" if confirmed < len(named) and confirmed <= len(self.members()) // 2 else None
 
     def unsettled_epoch(self) -> int:
         """The region epoch if the voters are promoted but not yet settled, else 0."""
@@ -369,20 +393,24 @@ class GuardBook:
     def _quorum(self) -> Quorum:
         members = self.members()
         with self._lock:
-            known = dict(self._known)
+            known = {n: g for n, g in self._known.items() if n not in self.distrusted}
+            fallback = self.fallback
         by_epochs: dict[tuple[int, int], dict[str, Guard]] = {}
         for node, guard in known.items():
             if guard and node in members and self.is_ours(node, guard) and guard.nodes in ("", recorded(members)):
-                by_epochs.setdefault((guard.region_epoch, guard.membership_epoch), {})[node] = guard
+                expected = guard if node in fallback else guard.if_verified()
+                by_epochs.setdefault((guard.region_epoch, guard.membership_epoch), {})[node] = expected
         return members, next((voters for voters in by_epochs.values() if len(voters) > len(members) // 2), {})
 
     def healing(self, node: str) -> Guard | None:
-        """CP: return the guard of ``node`` if it is under repair, else None.
+        """CP: return the guard of ``node`` if it is under repair or awaits verification, else None.
 
         Such a node is sent stores, but its replies never count.
         """
         guard, config = self.known(node), self.config()
-        if guard is None or config is None or guard.state != RECOVERING:
+        if guard is None or config is None:
+            return None
+        if guard.state != RECOVERING and not (guard.state == MEMBER and node in self.distrusted):
             return None
         ours = guard.region == self._region and guard.node == node and guard.region_epoch == config[0]
         return guard if ours else None
@@ -395,6 +423,6 @@ class GuardBook:
         guard = self.known(node)
         if guard is None or not self.is_ours(node, guard):
             return None
-        if guard.region_epoch < self.highest_region_epoch() or guard.region_epoch <= self._shared_epoch:
+        if guard.region_epoch != self.highest_region_epoch() or guard.region_epoch <= self._shared_epoch:
             return None
         return guard

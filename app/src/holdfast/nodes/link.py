@@ -66,7 +66,7 @@ _NOT_EXECUTED: tuple[str, ...] = (
     "WRONGPASS",
     "MASTERDOWN",
 )
-_NOT_EXECUTED += ("BUSY", "NOSCRIPT", "NOREPLICAS", "TRYAGAIN")
+_NOT_EXECUTED += ("BUSY", "NOSCRIPT", "NOREPLICAS", "TRYAGAIN", "UNVERIFIED")
 NO_SCRIPT = Failed("noscript", True)
 
 

@@ -45,6 +45,8 @@ _FIELDS = (
     "switchover",
     "no_lease",
     "horizon_ms",
+    "verified",
+    "damaged",
 )
 _FULL: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -254,6 +256,8 @@ def _status(
         switchover=fields[18],
         replication_id=info_fields.get("master_replid", ""),
         no_lease=_period(fields[19]),
+        verified=fields[21],
+        damaged=bool(fields[22]),
     )
 
 

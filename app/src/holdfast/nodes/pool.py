@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import math
 import queue
 import threading
 import time
@@ -22,6 +23,7 @@ from .group import Grouper
 from .guard import VOTING, Guard, GuardBook, recorded, replica_of_another
 from .links import TIMED_OUT, Call, Links, gather
 from .scripts import Script
+from .trust import Trust
 
 #: How often the monitor wakes between polls while a breaker is open or forced, or another worker may force one.
 BUSY_SEC = 0.1
@@ -97,6 +99,12 @@ class Nodes:
         self.full: set[str] = set()
         #: The nodes on which, at the last check, workers had reported having no witness lease (region/detection.py).
         self.no_lease: set[str] = set()
+        #: At the last check: the nodes with damage, and the Unix time at which each node was verified or compared.
+        self.damaged: set[str] = set()
+        self.verified_at = dict.fromkeys(self.names, 0.0)
+        self._trust, self._trust_lock = Trust(), threading.Lock()
+        #: The monotonic time at which a guard last changed.
+        self.changed_at = -math.inf
         self._refused = dict.fromkeys(self.names, float("-inf"))
         self._jobs: list[tuple[Callable[[], None], str]] = []
         self._jobs_due = 0.0
@@ -129,6 +137,16 @@ class Nodes:
             "1 if this instance counts the node as a voter.",
             lambda: {n: float(self.guards.usable(n) is not None) for n in self.guards.members()},
         )
+        metrics.per_node(
+            "node_damaged",
+            "1 if damaged CP data has been found on the node since its last repair.",
+            lambda: {n: float(n in self.damaged) for n in self.guards.members()},
+        )
+        metrics.per_node(
+            "node_verified_timestamp_seconds",
+            "When the node's CP data was last compared with a quorum of its peers; 0 if not since it started.",
+            lambda: {n: self.verified_at[n] for n in self.guards.members()},
+        )
 
     def start(self) -> None:
         """Start the links and the monitor, and wait up to one network timeout for the first poll of every node."""
@@ -140,6 +158,8 @@ class Nodes:
         deadline = time.monotonic() + self._settings.network_timeout_sec
         while len(self._checked) < len(polled) and time.monotonic() < deadline:
             time.sleep(0.005)
+        if len(self.guards.distrusted) > 1:  # the fallback needs a second poll
+            self.refresh(self._settings.network_timeout_sec)
         self._monitor.start()
 
     def stop(self) -> None:
@@ -197,9 +217,12 @@ class Nodes:
         """Update the node's breaker and known guard from a command's outcome."""
         reason = outcome.reason if isinstance(outcome, Failed) else None
         # A full node still serves reads, so OOM must not open its breaker.
-        self.breakers[node].record(reason in (None, "oom", "reconnected", *_REPLICA), time.monotonic(), reason, calls)
+        healthy = reason in (None, "oom", "reconnected", "unverified", *_REPLICA)
+        self.breakers[node].record(healthy, time.monotonic(), reason, calls)
         if reason == "oom":
             self._refused[node] = time.monotonic()
+        elif reason == "unverified":
+            self._note_trust(node, True, -math.inf)
         elif reason in _REPLICA:
             self.learn(node, replica_of_another(node))
         elif isinstance(outcome, Answer) and outcome.value[0] == b"GUARD":
@@ -249,6 +272,7 @@ class Nodes:
 
     def learn(self, node: str, guard: Guard | None) -> None:
         if self.guards.learn(node, guard):
+            self.changed_at = time.monotonic()
             self._run_jobs_now()
             state = guard.state if guard is not None else "none"
             level = logging.INFO if self.guards.is_ours(node, guard) else logging.WARNING
@@ -273,6 +297,15 @@ class Nodes:
                     guard_of=guard.node,
                     cure="correct NODES: two names point to one server, or a name points to the wrong server",
                 )
+
+    def report_damage(self, node: str) -> None:
+        """Record on ``node`` that a request found damage there, which raises an alert. Never blocks."""
+        guard = self.guards.known(node)
+        if guard is not None and node not in self.damaged:
+            self.damaged.add(node)
+            event(LOG, logging.ERROR, "NODE_DAMAGED", node=node, cure=f"holdfast repair {node} --suspect")
+            deadline = time.monotonic() + self._settings.network_timeout_sec
+            self.send(node, scripts.VERIFY_REPORT, [scripts.GUARD], [*guard.expectation()], deadline, lambda _: None)
 
     def checked_age(self, node: str) -> float:
         """Seconds since the node last answered the monitor; infinite if it never did."""
@@ -348,7 +381,12 @@ class Nodes:
                 self._checked[name] = done
                 if isinstance(outcome, Failed):  # a replica; keep polling it to notice its promotion
                     self.learn(name, replica_of_another(name))
+                    self._note_trust(name, False, now)
+                    self.damaged.discard(name)
                 else:
+                    self._note_trust(name, bool(outcome.value[13]), now)  # before its guard, which may be damaged
+                    self.verified_at[name] = outcome.value[14] / 1000
+                    (self.damaged.add if outcome.value[15] else self.damaged.discard)(name)
                     self._note_confirmed(name, outcome.value[8], outcome.value[9])
                     guard = Guard.from_fields(outcome.value[1:8])
                     self.learn(name, guard)
@@ -358,6 +396,7 @@ class Nodes:
                     (self.full.add if outcome.value[10] else self.full.discard)(name)
                     (self.no_lease.add if outcome.value[12] else self.no_lease.discard)(name)
                 record(True, done, None)
+            self._review_trust()
             then(name)
 
         self._links[name].submit(
@@ -373,6 +412,26 @@ class Nodes:
             self._links[node].submit(
                 script_command(scripts.GUARD_RECORD, [scripts.GUARD], args, until, lambda _outcome: None)
             )
+
+    def _note_trust(self, node: str, unverified: bool, sent: float) -> None:
+        with self._trust_lock:
+            restarted = self._trust.observe(node, unverified, sent, time.monotonic())
+        if restarted:
+            self._review_trust()
+            self._due.clear()  # poll all nodes now
+            self._wake.set()
+
+    def _review_trust(self) -> None:
+        """Update which unverified nodes may vote (nodes/trust.py)."""
+        book, members = self.guards, self.guards.members()
+        with self._trust_lock:
+            available = [n for n in members if self.answering(n) and book.is_ours(n, book.known(n))]
+            distrusted = self._trust.distrusted(members, available, time.monotonic())
+            changed = book.distrust(distrusted, self._trust.fallback)
+        if changed:
+            self._run_jobs_now()
+            level = logging.WARNING if book.fallback else logging.INFO
+            event(LOG, level, "NODES_UNVERIFIED", excluded=sorted(distrusted), voting=sorted(book.fallback))
 
     def _note_confirmed(self, node: str, run_id: bytes, confirmed: bytes) -> None:
         """With two regions, a restarted node counts only once its new process has been confirmed.

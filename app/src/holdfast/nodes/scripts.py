@@ -100,6 +100,15 @@ REPAIR_MERGE = load("repair_merge")
 REPAIR_PROMISES = load("repair_promises")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
+VERIFY_CLAIM = load("verify_claim")
+VERIFY_MARK = load("verify_mark")
+VERIFY_REPORT = load("verify_report")
+VERIFY_KEYS = load("verify_keys")
+VERIFY_MISSING = load("verify_missing")
+VERIFY_READ = load("verify_read")
+VERIFY_REPLACE = load("verify_replace")
+VERIFY_FLOOR = load("verify_floor")
+VERIFY_INDEX = load("verify_index")
 
 # Every key Holdfast uses except the index (lua/_index.lua). The ACL of the user `service` allows no others.
 GUARD = "holdfast:guard"

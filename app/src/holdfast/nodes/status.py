@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-from .guard import FENCED, RECOVERING, VOTING, Guard
+from .guard import FENCED, MEMBER, RECOVERING, VOTING, Guard
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +60,10 @@ class Status:
     #: The start and end of the period in which no worker had a witness lease, in ms on the primary's clock
     #: (region/detection.py).
     no_lease: tuple[int, int] | None = None
+    #: The run ID of the last process whose data was verified (repair/verify.py); '' on earlier releases.
+    verified: str = ""
+    #: Whether damage has been found on the node since its last repair.
+    damaged: bool = False
 
     @property
     def primary(self) -> bool:
@@ -68,6 +72,10 @@ class Status:
     @property
     def is_confirmed(self) -> bool:
         return bool(self.run_id) and self.run_id == self.confirmed
+
+    @property
+    def awaits_verification(self) -> bool:
+        return self.guard is not None and self.guard.state == MEMBER and self.verified not in ("", self.run_id)
 
     @property
     def lag_seconds(self) -> float | None:

@@ -33,6 +33,8 @@ from .plan import (
     raise_interrupted,
     valid,
 )
+from .reconcile import reconcile_healed, repair_floors
+from .verifier import finish_verification
 
 PROGRESS_INTERVAL_SEC = 1.0
 #: How many possibly deleted keys (repair/doubt.py) to print by name. The printed count includes all of them.
@@ -112,6 +114,7 @@ class RepairCommand:
         states = self._nodes.drive(inspect_nodes(self._names))
         check_recorded(states, self._names)
         check_settled(states, self._region)
+        states = self._after_verification(states, suspects, check)
         absent = [n for n in self._names if n not in states]
         voters = valid(states, self._names, self._region, suspects)
         targets = [n for n in requested or self._names if n not in voters and (requested or n in states)]
@@ -130,17 +133,38 @@ class RepairCommand:
             return
         if check:
             return
+        self._nodes.drive(repair_floors(states, voters))
         if raise_interrupted(voters, self._names):
             self._nodes.drive(raise_epoch_of_majority(self._names, self._region, suspects))
         for done, target in enumerate(targets):
-            self._heal(target, suspects - set(targets[:done]))
+            self._heal(target, suspects - set(targets[:done]), had_data=target in states and not states[target].empty)
         self._events.emit("REPAIR_FINISHED", healed=targets, absent=absent)
 
-    def _heal(self, target: str, suspects: frozenset[str]) -> None:
+    def _after_verification(
+        self, states: dict[str, NodeState], suspects: frozenset[str], check: bool
+    ) -> dict[str, NodeState]:
+        """Verify restarted nodes, and return the new states. A dry run only waits for verifications that are running.
+
+        Runbooks check the quorum with a dry run before they stop a node, and must not fail over the previous restart.
+        """
+        waiting = [node for node, state in states.items() if state.unverified and node not in suspects]
+        if running := [node for node in waiting if states[node].verifying]:
+            sys.stderr.write(f"waiting for the verification of {', '.join(running)}\n")
+        if waiting and not check:
+            finish_verification(self._settings, without=suspects)
+            return self._nodes.drive(inspect_nodes(self._names))
+        while any(node in states and states[node].verifying for node in running):
+            time.sleep(PROGRESS_INTERVAL_SEC)
+            states = self._nodes.drive(inspect_nodes(self._names))
+        return states
+
+    def _heal(self, target: str, suspects: frozenset[str], had_data: bool) -> None:
         fresh = secrets.token_hex(16)
         healed = self._nodes.drive(
             heal(target, self._names, self._region, fresh, self._progress(target), suspects=suspects)
         )
+        if had_data:
+            self._nodes.drive(reconcile_healed(healed, self._names, suspects, self._progress(target)))
         self._merge_ap(target, healed.guard, self._nodes.drive(inspect_nodes(self._names)))
         guard = self._readmit(target, healed)
         self._events.emit(

@@ -33,6 +33,8 @@ from .plan import (
     Steps,
     SwapGuard,
 )
+from .verify_scripts import verify_command, verify_reply
+from .verify_steps import VerifyStep
 
 #: The SCAN COUNT and the size limit of one fetch. Both keep a call from blocking a node for over a few milliseconds.
 PAGE_KEYS, FETCH_BYTES = 500, 256 * 1024
@@ -90,6 +92,9 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
         args = [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
         return scripts.REPAIR_MOVE, keys, args if step.batch is None else [*args, step.batch]
     expected = step.guard.expectation(step.guard.state)
+    if isinstance(step, VerifyStep):
+        script, args = verify_command(step)
+        return script, [scripts.GUARD, scripts.CP_STATE], [*expected, *args]
     if isinstance(step, Page):
         return scripts.REPAIR_PAGE, [scripts.GUARD], [*expected, step.cursor, PAGE_KEYS]
     if isinstance(step, Compare):
@@ -120,16 +125,20 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> StepReply:
     head, *rest = outcome.value
     if head == b"GUARD":
         return GuardMismatch(Guard.from_fields(rest))
+    if isinstance(step, VerifyStep):
+        return verify_reply(step, rest) if head == b"OK" else NotDone(head.decode().lower(), True)
     if isinstance(step, Inspect):
-        guard, others, run_id, floor, history, marked, batch = rest
+        guard, others, run_id, floor, history, marked, batch, unverified, verifying = rest
         return NodeState(
             Guard.from_fields(guard),
             others == 0,
             run_id.decode(),
-            floor.decode(),
-            int(history or 0),
+            floor.decode(errors="replace"),
+            int(history) if history.isdigit() else 0,
             marked == b"1",
-            batch.decode(),
+            batch.decode(errors="replace"),
+            bool(unverified),
+            bool(verifying),
         )
     if isinstance(step, SwapGuard | Promise | Floor | DropKeys):
         return Done()

@@ -312,7 +312,7 @@ def copy_all(target: str, guard: Guard, source: str, source_guard: Guard, progre
                     waiting += [Merge(guard, registers), *([Fetch(source_guard, keys[count:])] if keys[count:] else [])]
                 case Merge() | Promise(), Done():
                     pass
-                case _, GuardMismatch(now) if node == source and now is not None and _raised(step.guard, now):
+                case _, GuardMismatch(now) if node == source and now is not None and only_raised(step.guard, now):
                     source_guard = max(source_guard, now, key=lambda g: g.membership_epoch)
                     waiting += [] if isinstance(step, Page) else [step]
                 case _, GuardMismatch() if node == source:
@@ -357,7 +357,7 @@ def _recovering(target: str, region: str, voters: dict[str, Guard], fresh: str) 
     )
 
 
-def _raised(before: Guard, after: Guard) -> bool:
+def only_raised(before: Guard, after: Guard) -> bool:
     """Whether the guards differ only in that ``after`` has a higher membership epoch."""
     return (
         after.membership_epoch > before.membership_epoch

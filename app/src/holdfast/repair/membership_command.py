@@ -15,6 +15,7 @@ from .driver import RepairNodes
 from .membership import Change, Claim, Goal, members_of
 from .merge_ap import ApMerge, MergeFailed
 from .plan import Code, Progress, Stopped, inspect_nodes, raise_interrupted, valid
+from .verifier import finish_verification
 
 #: The pause after each guard change, so that no client request is interrupted by two changes.
 PAUSE_SEC = 1.0
@@ -47,6 +48,9 @@ class MembersCommand(Change):
     def _run(self, check: bool) -> None:
         states = self._nodes.drive(inspect_nodes(self.goal.required))
         members = members_of(states, self.goal)
+        if not check and any(state.unverified for state in states.values()):
+            finish_verification(self._settings.only(members), self.goal.without)
+            states = self._nodes.drive(inspect_nodes(self.goal.required))
         voters = valid(states, members, self.goal.region, frozenset())
         non_voting = [n for n in members if n in states and n not in voters]
         self._events.emit(

@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 from ..cp.contract import GuardedRequest, GuardMismatch, NotDone, Reply
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, membership_mismatch, recorded
+from .verify_steps import Found, VerifyStep
 
 #: Data that passes between nodes without being decoded, which keeps the CPU cost per key low.
 Packed = Any
@@ -118,6 +119,10 @@ class NodeState:
     marked: bool = False
     #: The last collection batch that locked the node.
     batch: str = ""
+    #: Whether it is a member that has not been verified since it started (repair/verify.py).
+    unverified: bool = False
+    #: Whether some process is verifying it now.
+    verifying: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,8 +172,8 @@ class Fetched:
     registers: Packed
 
 
-Step = Inspect | SwapGuard | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | DropKeys
-StepReply = NodeState | Done | Rows | Older | Fetched | Reply | GuardMismatch | NotDone
+Step = Inspect | SwapGuard | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | DropKeys | VerifyStep
+StepReply = NodeState | Done | Rows | Older | Fetched | Found | Reply | GuardMismatch | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")
 Steps = Generator[Round, list[StepReply], T]

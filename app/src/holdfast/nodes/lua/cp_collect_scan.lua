@@ -1,5 +1,6 @@
 #!lua flags=allow-oom
 -- include _guard
+-- include _damage
 -- include _clock
 -- include _kind
 -- CP collection, on the zone's own node: scan one page of keys. KEYS: guard, CP state.
@@ -33,7 +34,9 @@ local page = redis.call('SCAN', ARGV[7], 'MATCH', 'cp:*', 'COUNT', ARGV[8])
 local old, unsealed, promises, seen = {}, {}, {}, 0
 for _, key in ipairs(page[2]) do
   local tag, kind, promise = unpack(redis.call('HMGET', key, 't', 'k', 'p'))
-  if promise and promise > (tag or '') and counter(promise) <= limit then
+  if beyond(tag, ARGV[3]) or beyond(promise, ARGV[3]) then
+    -- Skip a damaged key: collecting it would raise every node's floor beyond the region epoch.
+  elseif promise and promise > (tag or '') and counter(promise) <= limit then
     add(promises, key, promise)
   elseif expired(kind, now) then
     add(unsealed, key, tag)

@@ -1,13 +1,17 @@
 #!lua flags=allow-oom
+-- include _clock
+-- include _trust
 -- Read a node's state for `holdfast repair`. KEYS: guard, lease, CP state. Declared as writing, so replicas refuse.
 -- Returns {'OK', {guard's seven fields}, number of keys other than the guard and the lease, the server's run id, the
 -- floor of CP collection ('' for none), the guard's history ('' for none), '1' if it was marked for a promotion and never
--- promoted (region_move), the last batch of CP collection}.
+-- promoted (region_move), the last batch of CP collection, 1 if it awaits verification, 1 if that is running}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end
 end
 local others = redis.call('DBSIZE') - redis.call('EXISTS', KEYS[1], KEYS[2])
-return {'OK', g, others, string.match(redis.call('INFO', 'server'), 'run_id:(%x+)'),
+local lease = string.match(redis.call('HGET', KEYS[1], 'verifier') or '', '^' .. run_id() .. ' %S+ (%d+)$')
+return {'OK', g, others, run_id(),
   redis.call('HGET', KEYS[3], 'floor') or '', redis.call('HGET', KEYS[1], 'history') or '',
-  redis.call('HGET', KEYS[1], 'marked') or '', redis.call('HGET', KEYS[3], 'batch') or ''}
+  redis.call('HGET', KEYS[1], 'marked') or '', redis.call('HGET', KEYS[3], 'batch') or '',
+  unverified(g[1]) and 1 or 0, tonumber(lease or '0') > now_ms() and 1 or 0}
