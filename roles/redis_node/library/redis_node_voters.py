@@ -3,6 +3,8 @@
 
 A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has been confirmed
 since its last start. Confirmation takes a few seconds after a restart, so the module waits.
+It also waits until the other nodes' data is verified, and for longer while that is running. Earlier releases verify
+nothing, so an unverified node that still votes when the time is up does not prevent the restart.
 Where there is no quorum anyway (new nodes, a fenced region), a restart costs nothing and the others only have to be reachable.
 Read-only. All nodes are queried in parallel from the container of the node to be restarted.
 
@@ -30,10 +32,18 @@ ARGUMENT_SPEC = {
     "majority": {"type": "int"},  # set by the action plugin
 }
 
+#: The longest wait for running verifications.
+VERIFICATION_SECONDS = 3600
+
 READ_GUARD = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'confirmed')
 for i = 1, 6 do if not g[i] then g[i] = '' end end
 g[7] = string.match(redis.call('INFO', 'server'), 'run_id:(%x+)')
+local v = redis.call('HMGET', KEYS[1], 'verified', 'verifier')
+local lease = tonumber(string.match(v[2] or '', '^' .. g[7] .. ' %S+ (%d+)$') or '0')
+g[8] = 'done'
+if g[1] == 'member' and v[1] and v[1] ~= g[7] then g[8] = 'due' end
+if lease > 1000 * tonumber(redis.call('TIME')[1]) then g[8] = 'running' end
 return table.concat(g, ' ')
 """
 
@@ -48,6 +58,7 @@ class Said(NamedTuple):
     membership_epoch: str
     confirmed: str
     run_id: str
+    verification: str = "done"  # or "due" or "running"
 
 
 class Verdict(NamedTuple):
@@ -100,6 +111,8 @@ def _why_not(name: str, guard: Said | None, top: tuple[str, str], eligible: bool
         return f"{name} does not vote: it is {guard.state}"
     if guard.region_epoch != top[1]:
         return f"{name} is at region epoch {guard.region_epoch}, the others at {top[1]}"
+    if eligible and guard.verification != "done":
+        return f"{name} has restarted and is not verified yet"
     if eligible:
         return f"{name} is at membership epoch {guard.membership_epoch}, unlike the others"
     return f"{name} has restarted and is not confirmed yet"
@@ -125,8 +138,16 @@ def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     p = module.params
     rule = p["confirmed"], p["voting_states"], p["majority"]
-    end = time.monotonic() + p["seconds"]
-    while (verdict := judge(p["node"], read_guards(p["node"], p["others"]), *rule)).why and time.monotonic() < end:
+    started = time.monotonic()
+    end = started + p["seconds"]
+    while True:
+        guards = read_guards(p["node"], p["others"])
+        verdict = judge(p["node"], guards, *rule)
+        verifications = {one.verification for name, one in guards.items() if one and name != p["node"]}
+        if "running" in verifications:
+            end = min(time.monotonic(), started + VERIFICATION_SECONDS) + p["seconds"]
+        if not (verdict.why or (verdict.voting and verifications != {"done"})) or time.monotonic() >= end:
+            break
         time.sleep(1)
     if verdict.why:
         module.fail_json(

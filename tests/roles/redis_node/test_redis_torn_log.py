@@ -87,6 +87,8 @@ TORN = {
     "before the end of a transaction": command("MULTI") + command("SET", "late", "1"),
     "with blocks that were never written": SET[:-100] + bytes(5000),
     "with nothing but such blocks": bytes(5000),
+    "with such blocks in a transaction": command("MULTI") + command("SET", "late", "1") + bytes(300),
+    "in a value that contains commands": command("MULTI") + command("SET", "late", SET.decode() * 9)[:-100],
     "in a note of the time": b"#TS:17",
 }
 
@@ -105,6 +107,15 @@ def test_a_torn_last_command_is_truncated_and_the_node_starts(node, tail):
     node.kill()
     assert node.start(), node.output
     assert node.client.get("afterwards") == "1"
+
+
+def test_a_log_of_only_zeros_is_emptied_and_temporary_files_are_removed(node):
+    node.log.write_bytes(bytes(300))
+    for name in ("temp-rewriteaof-17.aof", "temp-rewriteaof-bg-17.aof", "temp-1767225600.1.rdb"):
+        (node.data / name).write_bytes(b"REDIS")
+    assert node.start(), node.output
+    assert Path(f"{node.log}.cut-at-0").read_bytes() == bytes(300)
+    assert not list(node.data.glob("temp-*"))
 
 
 def hole(log: bytes) -> bytes:

@@ -3,6 +3,8 @@
 import json
 import os
 import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
@@ -168,6 +170,22 @@ def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
     later = subprocess.Popen(["sh", "-c", f"sleep 1.5; redis-cli -p {nodes['db_g2'][1]['port']} hset holdfast:guard confirmed {right}"])
     assert sorted(run(nodes, seconds=20.0)["voting"]) == ["db_g2", "db_g3"]
     assert later.wait() == 0
+
+
+@pytest.mark.long
+def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs(nodes):
+    client = nodes["db_g2"][0]
+    run_id = client.info("server")["run_id"]
+    client.hset("holdfast:guard", "verified", EARLIER)
+    assert sorted(run(nodes)["voting"]) == ["db_g2", "db_g3"]
+    client.hset("holdfast:guard", "verifier", f"{run_id} someone {10**14}")
+    with ThreadPoolExecutor(1) as pool:
+        result = pool.submit(run, nodes, 1.0)
+        while not result.done() and client.info("commandstats")["cmdstat_eval"]["calls"] < 5:
+            time.sleep(0.05)
+        waited = not result.done()
+        client.pipeline().hset("holdfast:guard", "verified", run_id).hdel("holdfast:guard", "verifier").execute()
+    assert waited and sorted(result.result()["voting"]) == ["db_g2", "db_g3"]
 
 
 def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
