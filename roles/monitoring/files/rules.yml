@@ -228,6 +228,26 @@ groups:
           notice: "None, as long as the other nodes form a quorum."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeNotVoting.md
+      - alert: NodeDamaged
+        expr: |
+          max by (region, node) (node_damaged{part_of="holdfast", job="service"}) == 1
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "Data corruption: {{ $labels.node }} in {{ $labels.region }} held old or altered data."
+          notice: "None in CP mode while the other nodes are intact. The node's AP data and its backups may be wrong."
+          first: "holdfast health"
+          runbook_url: docs/alerts/NodeDamaged.md
+      - alert: NodeNotVerified
+        expr: |
+          time() - max by (region, node) (node_verified_timestamp_seconds{part_of="holdfast", job="service"}) > 86400
+          and on (region, node) max by (region, node) (node_voting{part_of="holdfast", job="service"}) == 1
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.node }} in {{ $labels.region }} has not been verified since it started, or for a day."
+          notice: "None yet. The node is either out of the CP quorum, or votes with data that nothing has checked."
+          first: "holdfast health"
+          runbook_url: docs/alerts/NodeNotVerified.md
       - alert: NodeMemoryNearlyFull
         expr: |
           max by (region, zone, instance, node) (

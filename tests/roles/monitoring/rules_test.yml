@@ -398,6 +398,24 @@ tests:
           - {labels: '{alertname="ZoneNotReady"}', value: 1}
           - {labels: '{alertname="JobMissing"}', value: 5}
 
+  - name: one node is damaged, one is never verified, and a replica needs no verification
+    interval: 1m
+    input_series:
+      - {series: 'node_damaged{job="service", region="east", node="db_g1"}', values: "0x4 1x60"}
+      - {series: 'node_voting{job="service", region="east", node="db_g1"}', values: "1x65"}
+      - {series: 'node_voting{job="service", region="east", node="db_g2"}', values: "1x65"}
+      - {series: 'node_voting{job="service", region="west", node="db_g2"}', values: "0x65"}
+      - {series: 'node_verified_timestamp_seconds{job="service", region="east", node="db_g1"}', values: "-43200x65"}
+      - {series: 'node_verified_timestamp_seconds{job="service", region="east", node="db_g2"}', values: "-90000x65"}
+      - {series: 'node_verified_timestamp_seconds{job="service", region="west", node="db_g2"}', values: "-90000x65"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname=~"NodeDamaged|NodeNotVerified", alertstate="firing"}', eval_time: 4m}
+      - expr: sum by (alertname, region, node) (ALERTS{alertname=~"NodeDamaged|NodeNotVerified", alertstate="firing"})
+        eval_time: 62m
+        exp_samples:
+          - {labels: '{alertname="NodeDamaged", region="east", node="db_g1"}', value: 1}
+          - {labels: '{alertname="NodeNotVerified", region="east", node="db_g2"}', value: 1}
+
   - name: no name server answers, and monitoring itself is broken
     interval: 15s
     input_series:
