@@ -55,6 +55,7 @@ AREAS = {
     f"{LIB}/restore": "restore_node restore_region recover",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
     f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/tasks": "aborted_drills",
+    f"{APP}/repair {APP}/nodes/trust.py {APP}/nodes/lua/verify_* {APP}/cp/damage.py": "bad_disk",
     "roles/acme": "acme",
     f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
     f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",

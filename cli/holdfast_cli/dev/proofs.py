@@ -94,6 +94,7 @@ GROUPS = {
     "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
     "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", proof("checklist")),
     "repair": on_new_lab("heal_data, find_slow, open_region", proof("repair_runbooks")),
+    "bad_disk": on_new_lab("a node goes back to an old, altered copy of its data under load", proof("bad_disk")),
     "backup": on_new_lab("backups on the operations host, SFTP and S3", proof("backup", "backup_elsewhere")),
     "restore_node": on_new_lab("restoring a node under load", proof("restore")),
     "restore_region": on_new_lab("point-in-time restore of a region and of keys", proof("restore_region")),

@@ -1,0 +1,87 @@
+"""A node goes back to an old, altered copy of its data under load. Runs on any lab whose active region is east."""
+
+import uuid
+
+import pytest
+from clients import wait_until_ready
+from faults import DATA, health
+from regions import until
+from rotations import load
+from watched import MONITORS, query
+
+HOST, STANDBY, NODE = "lab-b1", "lab-dr1", "db_g2"
+SNAPSHOT = "/var/tmp/db_g2.snapshot"
+TAKE_SNAPSHOT = f"""set -e
+rm -rf {SNAPSHOT}
+docker stop {NODE}
+cp -a {DATA}/{NODE}/appendonlydir {SNAPSHOT}
+docker start {NODE}"""
+#: Also flips one bit of a value. The data directory itself stays, because other processes have it mounted.
+REVERT = f"""set -e
+grep -aq balance=1000 {SNAPSHOT}/*.incr.aof
+LC_ALL=C sed -i s/balance=1000/balance=9000/ {SNAPSHOT}/*.incr.aof
+docker stop {NODE}
+rm {DATA}/{NODE}/appendonlydir/*
+cp -a {SNAPSHOT}/. {DATA}/{NODE}/appendonlydir
+docker start {NODE}"""
+ALERT = f'ALERTS{{alertname="NodeDamaged", alertstate="firing", node="{NODE}"}}'
+
+
+def redis(lab, host_name: str, command: str) -> str:
+    """The node's or its replica's reply, or an error message while it is loading."""
+    return lab.host(host_name).run(f"docker exec {NODE} redis-cli --raw {command}").stdout.strip()
+
+
+def is_verified(lab) -> bool:
+    """False after the fallback too, which records no time."""
+    fields = redis(lab, HOST, "hmget holdfast:guard verified verified_ms").split()
+    return len(fields) == 2 and f"run_id:{fields[0]}" in redis(lab, HOST, "info server")
+
+
+def holds(lab, host_name: str, expected: dict[str, str | None]) -> bool:
+    return all(redis(lab, host_name, f"hget cp:{key} v") == (value or "") for key, value in expected.items())
+
+
+def assert_reads(lab, expected: dict[str, str | None]) -> None:
+    client = lab.client()
+    for edge in lab.edges:
+        for key, value in expected.items():
+            response = client.get(f"{edge['cp']}/read/{key}", timeout=10)
+            assert (response.status_code, response.json().get("value")) == (200 if value else 404, value), response.text
+
+
+@pytest.fixture
+def host(lab):
+    wait_until_ready(lab)
+    yield lab.host(HOST)
+    lab.host(HOST).check_output(f"rm -rf {SNAPSHOT}; docker start {NODE}")
+
+
+def test_a_reverted_node_serves_nothing_wrong_raises_its_alert_and_is_repaired_with_its_replica(lab, host):
+    client, url = lab.client(), f"{lab.edges[0]['cp']}/write"
+    altered, replaced, deleted, unread = keys = [f"disk-{uuid.uuid4()}" for _ in range(4)]
+    old = dict.fromkeys(keys, "old") | {altered: "balance=1000"}
+    new = {altered: "balance=1000", replaced: "new", deleted: None}
+    for key, value in old.items():
+        client.post(f"{url}/{key}", data=value, timeout=10).raise_for_status()
+    until("the node has the old values", 30, lambda: holds(lab, HOST, old))
+
+    # The node's own zone gets no load, because its AP clients do lose the writes that only this disk had.
+    with load(lab, without=lab.hosts[HOST]["zone"]):
+        host.check_output(TAKE_SNAPSHOT)
+        until("the intact node is verified", 120, lambda: is_verified(lab))
+        assert f"NodeDamaged {NODE}" not in health(lab, HOST)
+        for key in (replaced, unread):
+            client.post(f"{url}/{key}", data="new", timeout=10).raise_for_status()
+        client.delete(f"{url}/{deleted}", timeout=10).raise_for_status()
+
+        host.check_output(REVERT)
+        until("the reverted node is verified", 120, lambda: assert_reads(lab, new) or is_verified(lab))
+        assert holds(lab, HOST, new | {unread: "new"})
+
+        until("the alert fires", 180, lambda: query(lab, MONITORS[0], ALERT))
+        host.check_output(health(lab, HOST)[f"NodeDamaged {NODE}"]["next"])
+        assert_reads(lab, new)
+
+    until("the replica has the right data", 120, lambda: holds(lab, STANDBY, new | {unread: "new"}))
+    until("the alert ends", 180, lambda: not query(lab, MONITORS[0], ALERT))
