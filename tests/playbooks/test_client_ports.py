@@ -35,7 +35,8 @@ def test_no_task_or_template_names_a_default_port():
         if file.is_file() and file.suffix not in (".md", ".pyc") and file.parent.name != "meta"
     }
     found = {file for file in files - set(DEFAULTS) if DEFAULT_PORT.search(file.read_text(errors="replace"))}
-    assert found == {ROOT / "roles/edge" / name for name in CONTAINER}
+    reads_their_mapping = ROOT / "roles/_common/module_utils/holdfast_host.py"
+    assert found == {reads_their_mapping, *(ROOT / "roles/edge" / name for name in CONTAINER)}
 
 
 def test_no_variable_keeps_a_default_port(tmp_path):

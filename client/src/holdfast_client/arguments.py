@@ -42,7 +42,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         raise ValueError(f"{cause}. Quote text with spaces, and put -- before a leading dash. See: holdfast-client {given.command} --help")
     if not 0 < given.timeout < float("inf"):
         raise ValueError("--timeout must be a positive number of seconds")
-    given.url = ",".join(given.url) if given.url else os.environ.get("HOLDFAST_URL")
+    # The last --url is tried first, because scripts use it to override an earlier one.
+    given.url = ",".join(reversed(given.url)) if given.url else os.environ.get("HOLDFAST_URL")
     if not getattr(given, "wait", 0) >= 0:
         raise ValueError("--wait must be 0 or more seconds, or inf")
     if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
