@@ -57,7 +57,8 @@ def set_by_plays(root: Path) -> set[str]:
         if isinstance(document := load(path) or {}, dict):
             names |= document.keys()
         else:
-            steps = [*tasks(document), *(task for play in document for key in play if key.endswith("tasks") for task in tasks(play[key]))]
+            sections = [play.get(key) for play in document for key in ("pre_tasks", "tasks", "post_tasks")]
+            steps = [task for section in (document, *sections) for task in tasks(section)]
             names |= facts(steps).union(*map(local_variables, steps))
     return names
 

@@ -12,7 +12,7 @@ __evidence_lock_refusal: >-
   Another run holds the lock: {{ __evidence_other.holder }} has been running {{ __evidence_other.runbook }} since
   {{ __evidence_other.since }} (last heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Ask them first.
   If that run is dead, add -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; the
-  lock also expires after {{ evidence_lock_stale_seconds }} s without a heartbeat.
+  lock also expires after {{ evidence_lock_stale_seconds | int }} s without a heartbeat.
 
 # Set by the callback plugin holdfast_lock for a playbook that is not a runbook: its name, playbook, operator and pid.
 __evidence_deployment: "{{ lookup('ansible.builtin.env', 'HOLDFAST_PLAYBOOK_RUN') | default('{}', true) | from_json }}"
