@@ -18,7 +18,16 @@ from holdfast.telemetry.metrics import Metrics
 PACKAGE = Path(cli.__file__).parent
 PURE = (
     *("errors", "keys", "versions", "nodes/breaker", "nodes/guard"),
-    *("cp/contract", "cp/registers", "ap/positions", "ap/sessions", "ap/collect", "ap/divergence", "nodes/status"),
+    *(
+        "cp/contract",
+        "cp/damage",
+        "cp/registers",
+        "ap/positions",
+        "ap/sessions",
+        "ap/collect",
+        "ap/divergence",
+        "nodes/status",
+    ),
     *("kinds", "listing", "cp/ballot", "cp/listing", "nodes/horizon", "tfstate/record", "tfstate/compression"),
     *("escaping", "locks", "moments", "compare/classify", "compare/report"),
 )
