@@ -22,7 +22,7 @@
 
 - name: Note what must keep working
   ansible.builtin.set_fact:
-    reached_before: "{{ [] if accept_changes | accepts_change('health') else reached_from_zones }}"
+    reached_before: "{{ reached_from_zones }}"
 
 - name: Load the new rules on trial
   ansible.builtin.import_role:
@@ -43,7 +43,7 @@
     safeguards_wait_seconds: 10  # nothing restarts, and the rollback timer is running
 
 - name: Roll back and stop if the rules broke anything
-  when: regressions | length > 0
+  when: regressions | length > 0 and not accept_changes | accepts_change('health')
   vars:
     regressions: "{{ reached_before | difference(reached_from_zones) | sort + safeguards_regressions }}"
   block:

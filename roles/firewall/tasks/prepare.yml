@@ -9,4 +9,4 @@
 
 - name: Note whether the loaded rules are outdated
   ansible.builtin.set_fact:
-    firewall_outdated: "{{ __firewall_hash not in __firewall_loaded.stdout | default('') }}"
+    firewall_outdated: "{{ __firewall_loaded.stdout | default('') is not search(__firewall_hash) }}"

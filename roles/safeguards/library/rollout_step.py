@@ -74,7 +74,7 @@ def write(module: AnsibleModule, file: Path, content: str) -> None:
 
 
 def check_epoch(module: AnsibleModule, nodes: list[str], expected: int) -> None:
-    found = int(next(filter(None, map(guard, nodes)), {}).get("region_epoch") or 0)
+    found = next((int(fields.get("region_epoch") or 0) for fields in map(guard, nodes) if fields), 0)
     if found > expected:
         module.fail_json(
             msg=f"The region epoch rose from {expected} to {found} during this deployment, so a failover or restore has "
