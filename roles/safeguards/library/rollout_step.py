@@ -92,7 +92,10 @@ def main() -> None:
     if state == "begun":
         # After a failover, the zone has another role, and what passed before says nothing.
         if not record or (epoch and record["epoch"] not in (0, epoch)):
-            write(module, file, json.dumps({"passed": module.params["passed"], "epoch": epoch, "before": snapshot(nodes)}))
+            record = {"passed": [], "epoch": epoch, "before": snapshot(nodes)}
+        # Only the later step can repair an instance or the edge, so the nodes' step must not insist on those.
+        owed = [check for check in record["passed"] if module.params["name"] != "nodes" or check.split()[0] in nodes]
+        write(module, file, json.dumps(record | {"passed": sorted({*owed, *module.params["passed"]})}))
         module.exit_json(changed=False)
     if state == "failed":
         module.exit_json(changed=restore_limits(module, record["before"]["limits"]))
