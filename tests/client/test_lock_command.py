@@ -143,12 +143,12 @@ def test_a_loss_that_only_the_release_finds_is_reported(service, start, key):
 )
 def test_the_command_ends_before_its_successor_starts(start, lossy, fault, code):
     """Freezing both the holder and its keeper is the negative control."""
-    holder, mended = start(STUBBORN, "--ttl=6", url=lossy.url), threading.Event()
+    holder, reconnected = start(STUBBORN, "--ttl=6", url=lossy.url), threading.Event()
     command = int(holder.stdout.readline())
     [its_keeper] = keeper.children(holder.pid) - {command}
     successor = start(ALONE)
     if fault == "cut off":
-        lossy.hook = lambda _: mended.wait(60)
+        lossy.hook = lambda _: reconnected.wait(60)
     elif fault == "keeper killed":
         os.kill(its_keeper, signal.SIGKILL)
     elif fault == "both frozen":
@@ -160,7 +160,7 @@ def test_the_command_ends_before_its_successor_starts(start, lossy, fault, code)
     overlapped = successor.wait(60)
     holder.send_signal(signal.SIGCONT)
     assert (overlapped, holder.wait(60)) == (fault == "both frozen", code)
-    mended.set()
+    reconnected.set()
 
 
 @pytest.mark.long
