@@ -30,12 +30,11 @@ class Lab:
         self.ca_file: str = self.data["ca_file"]
 
     def host(self, name: str):
-        """A testinfra host that runs commands over SSH with sudo."""
+        """A testinfra host that runs commands over SSH as root."""
         ssh = self.data["ssh"]
         extra = f"-o UserKnownHostsFile={ssh['known_hosts_file']} -o IdentitiesOnly=yes -o StrictHostKeyChecking=yes {self.ssh_options}"
-        return testinfra.get_host(
-            f"ssh://{ssh['user']}@{self.hosts[name]['address']}?sudo=true", ssh_identity_file=ssh["key_file"], ssh_extra_args=extra
-        )
+        url = f"ssh://{ssh['user']}@{self.hosts[name]['address']}"
+        return testinfra.get_host(url, sudo=ssh["user"] != "root", ssh_identity_file=ssh["key_file"], ssh_extra_args=extra)
 
     def token(self, role: str) -> str:
         return Path(self.data["token_files"][role]).read_text().strip()

@@ -81,6 +81,8 @@ def _unmet_requirements(facts: Mapping[str, Any], needs: Requirements) -> Iterat
     if needs.binds_address and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in facts["addresses"]:
         problem = f"does not have the address {address}, only {', '.join(facts['addresses']) or 'loopback'}"
         yield problem, f"set address to one of these; behind NAT, also set public_address: {address}"
+    if not facts["has_iproute2"]:  # preflight needs it, and installs nothing
+        yield "lacks iproute2 from Debian's base system", "as root, run apt-get install iproute2"
     for port in facts["taken"]:
         yield f"port {port} is in use", f"stop the process that listens on it: sudo ss -ltnp sport = :{port}"
     alternative = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""

@@ -27,6 +27,7 @@ def facts(address: str, ports: list[int], directory: str) -> dict[str, object]:
     nearest = next(path for path in (Path(directory), *Path(directory).parents) if os.access(path, os.F_OK))
     return {
         "addresses": addresses(),
+        "has_iproute2": bool(shutil.which("ss")),
         "taken": [port for port in ports if port_in_use(address, port)],
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "disk": shutil.disk_usage(nearest).free,

@@ -39,6 +39,13 @@ def start_all_hosts() -> None:
         subprocess.run(["docker", "exec", host.name, "sh", "-c", "install -D -m 600 -t ~root/.ssh ~admin/.ssh/authorized_keys"], check=True)
 
 
+def make_minimal(name: str) -> None:
+    """Leave only what boots Debian and sets up its network, an SSH server for root, and Python."""
+    purge = "SUDO_FORCE_REMOVE=yes apt-get --yes purge --autoremove ca-certificates dbus iputils-ping python3-apt sudo"
+    script = f"rm /etc/sudoers.d/admin && {purge} && rm -rf /var/lib/apt/lists/*"
+    subprocess.run(["docker", "exec", name, "sh", "-c", script], check=True, capture_output=True)
+
+
 def lab_with_extra_host() -> hosts.Lab:
     lab = hosts.read_inventory()
     return replace(lab, hosts=[*lab.hosts, hosts.Host("lab-e1", f"{inventory.address_prefix()}.16", "", "", False)])

@@ -21,7 +21,7 @@ from holdfast_cli.lab import hosts
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
 from measured import hosts_first
-from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
+from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts, make_minimal
 from regions import health, until
 
 #: Not the defaults, so that the name servers, monitors, drills and runbooks must follow the inventory.
@@ -55,6 +55,7 @@ class Operator(Deployer):
     def __init__(self, place: Path) -> None:
         super().__init__(place)
         self.deploy, self.address = ROOT / "bin/holdfast-deploy", f"{address_prefix()}.1"
+        self.data["ssh"]["user"] = "root"
         pids = {name: hosts.inspect(name)["State"]["Pid"] for name in self.hosts}
         self.cloud = Cloud(pids, {name: host["address"] for name, host in self.hosts.items()})
 
@@ -99,6 +100,8 @@ def user(tmp_path_factory):
     if not (place / "built").exists():
         make_hosts()
         Operator(place).cloud.build()
+        for name in PLACES:
+            make_minimal(name)
         (place / "built").touch()
     yield Operator(place)
     if not kept:
@@ -117,7 +120,7 @@ def test_init_accepts_hosts_behind_nat(user):
     cloud = user.cloud
     shutil.rmtree(user.file.parent, ignore_errors=True)
     given = [f"--host={name},{cloud.private[name]},{place},public={cloud.public[name]}" for name, place in PLACES.items()]
-    given += ["--between-regions=public", "--user=admin", f"--key={paths.SSH_KEY}", f"--admins={user.address},{cloud.gateway}"]
+    given += ["--between-regions=public", "--user=root", f"--key={paths.SSH_KEY}", f"--admins={user.address},{cloud.gateway}"]
     user.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
     user.set_container_variables()
     user.set_variables("ports", edge_cp_port=PORTS["cp"], edge_ap_port=PORTS["ap"])
@@ -146,6 +149,13 @@ def test_site_succeeds_with_only_the_printed_ports_open(user):
     assert "18 reads ok" in output, output
     until("the standby has synced", 120, lambda: health(user, user.url("lab-dr1")) == "standby")
     assert_node_count(user, 3)
+
+
+def test_every_directory_that_the_audit_rules_watch_exists(user):
+    """A missing one keeps auditd down, which a container cannot show."""
+    host = user.host("lab-b1")
+    watched = re.findall(r" dir=(\S+)", host.file("/etc/audit/rules.d/60-holdfast.rules").content_string)
+    assert watched and [path for path in watched if not host.file(path).is_directory] == []
 
 
 def test_verify_and_health_pass_and_site_is_idempotent(user):

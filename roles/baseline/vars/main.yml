@@ -1,5 +1,5 @@
 __baseline_wanted_packages: >-
-  {{ ['acl', 'ca-certificates', 'python3-cryptography', 'python3-requests', 'python3-yaml', 'unattended-upgrades']
+  {{ ['acl', 'ca-certificates', 'dbus', 'python3-cryptography', 'python3-requests', 'python3-yaml', 'sudo', 'unattended-upgrades']
   + (['chrony'] if baseline_keeps_time | bool else []) }}
 # Nodes and edges bind to one address. After a power failure the host may boot before its switch or DHCP server, and Docker never retries a
 # container that failed to bind. So allow binding to an address that is not up yet, even if baseline_sysctl is set.
