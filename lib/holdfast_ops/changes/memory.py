@@ -1,4 +1,4 @@
-"""Whether new memory limits fit a host's running nodes. All sizes are in bytes."""
+"""Whether new memory limits fit a host and its running nodes. All sizes are in bytes."""
 
 from collections.abc import Iterator, Sequence
 from typing import TypedDict
@@ -7,6 +7,10 @@ from .risks import Risk
 
 #: The share of a limit at which NodeMemoryNearlyFull fires.
 NEARLY_FULL = 0.85
+#: What docs/sizing.md plans for everything but the nodes.
+OTHER_MEMORY = 2 << 30
+#: The kernel and firmware keep part of a server's nominal memory.
+USABLE = 0.9
 
 
 class Node(TypedDict):
@@ -40,4 +44,15 @@ def risks(nodes: Sequence[Node], host: int, maxmemory: int, container: int, back
     return [Risk(kind="memory", message=problem) for problem in dict.fromkeys(found)]
 
 
-FILTERS = {"memory_risks": risks}
+def shortage(host: int, nodes: int, maxmemory: int, backlog: int) -> str:
+    """A warning if the host has less memory than docs/sizing.md asks for, and otherwise an empty string."""
+    planned = nodes * (2 * maxmemory + backlog) + OTHER_MEMORY
+    if host >= planned * USABLE:
+        return ""
+    return (
+        f"has {host / 2**30:.1f} GiB of memory, but docs/sizing.md asks for {planned / 2**30:.1f} GiB. The kernel may "
+        "kill a full node during an AOF rewrite. Add memory, or lower redis_node_maxmemory_bytes."
+    )
+
+
+FILTERS = {"memory_risks": risks, "memory_shortage": shortage}

@@ -134,3 +134,11 @@ def test_the_override_is_a_list_of_known_kinds():
 def test_unverified_and_broken_zones_go_first_unless_batches_depend_on_the_order():
     checks = [{}, {"broken": True}, {"broken": True, "unverified": True}]
     assert (zones_first("abc", checks, 1), zones_first("abc", checks, [1, 2])) == (["c", "b"], [])
+
+
+@pytest.mark.parametrize(
+    ("host_gib", "nodes", "maxmemory", "is_short"),
+    [(3.8, 1, GIB, False), (1.9, 1, GIB, True), (3.8, 3, GIB, True), (7.7, 3, GIB, False), (31.2, 1, 15 * GIB, False)],
+)
+def test_a_host_below_the_sizing_page_gets_a_warning(host_gib, nodes, maxmemory, is_short):
+    assert bool(memory.shortage(int(host_gib * GIB), nodes, maxmemory, 38 * MIB)) is is_short
