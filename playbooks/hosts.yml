@@ -106,6 +106,12 @@
     - {role: logs, tags: [logs]}
     - {role: audit, tags: [audit]}
   post_tasks:
+    - name: Prepare for reboots and power cuts
+      ansible.builtin.import_role:
+        name: upkeep
+        tasks_from: boot
+      tags: [docker_engine]
+
     - name: Record the checkout with its CA and known hosts
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
       tags: always

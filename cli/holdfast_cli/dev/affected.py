@@ -64,6 +64,7 @@ AREAS = {
     f"{LIB}/topology.py roles/network roles/firewall": "cloud",
     f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "recover",
     f"{LIB}/rollout roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
+    "roles/upkeep roles/docker_engine": "reboots",
     "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
     "roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
 }

@@ -51,7 +51,7 @@ GROUPS = {
     "client": Group("each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
-    "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
+    "cloud": on_own_hosts("minimal hosts in private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
     "change_zones": on_own_hosts("from three zones to five, with an interrupted run, and back", "one_file/test_change_zones", "-x"),
     "team": Group(
@@ -101,6 +101,7 @@ GROUPS = {
     "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
     "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
     "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
+    "reboots": on_new_lab("a plain reboot, a power cut, a late clock, an automatic update of Docker", proof("reboots")),
     "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-x"]),
     "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
     "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),

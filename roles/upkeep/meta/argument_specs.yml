@@ -37,7 +37,7 @@ argument_specs:
         elements: str
         default: []
         description: URLs of the host's edge.
-      upkeep_names_seconds:
+      upkeep_names_seconds: &names_seconds
         type: int
         default: 10
         description: How long clients may keep using an edge after its app instances have stopped.
@@ -105,3 +105,7 @@ argument_specs:
         type: bool
         default: false
         description: Set by `holdfast-deploy upkeep` in its last step, to record its success.
+  boot:
+    short_description: Drain the host at shutdown; at boot, repair the logs and wait for the clock
+    options:
+      upkeep_names_seconds: *names_seconds
