@@ -21,6 +21,7 @@ RESPONSES = {
     "serving": (200, "application/json", b'{"version": "1"}'),
     "fenced": (503, "application/json", b'{"error": {"code": "fenced"}}'),
     "timed out": (504, "application/json", b'{"error": {"code": "outcome_unknown"}}'),
+    "request timeout": (408, "text/html", b"Request Time-out"),
     "foreign": (404, "text/html", b"Not found"),
 }
 
@@ -111,7 +112,7 @@ def clock(monkeypatch):
     return made
 
 
-@pytest.mark.parametrize("fault", ["fenced", "refusing", "blackholed", "frozen", "wrong name"])
+@pytest.mark.parametrize("fault", ["fenced", "refusing", "blackholed", "frozen", "wrong name", "request timeout"])
 def test_a_write_that_was_not_applied_goes_to_the_next_address(network, monkeypatch, fault):
     monkeypatch.setattr(endpoint, "CONNECT_SECONDS", 0.2)
     _, healthy = network.add(fault), network.add()

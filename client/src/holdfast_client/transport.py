@@ -127,6 +127,6 @@ def _checked(response: Response, url: str) -> Response:
             limited.retry_after = max(1, int(response.headers.get("Retry-After", "")))
             limited.limits = tuple((int(each["requests"]), int(each["seconds"])) for each in fields["limits"])
         raise limited
-    if code in NOT_APPLIED:
+    if code in NOT_APPLIED or response.status == 408:  # the edge's 408 has no code if the headers came late
         raise Unavailable(message, code, reason)
     raise (OutcomeUnknown if response.status >= 500 else Refused)(message, code, reason)
