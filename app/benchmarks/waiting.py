@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import random
 import sys
@@ -11,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from statistics import median
 
+from idle_waiters import idle_cores
 from load import BenchmarkError
 from targets import KEYS, ROOT, TOKEN, VALUE, System
 
@@ -20,8 +22,6 @@ from holdfast_client import Client, Entry, HoldfastError
 LOCKS, WATCHERS, IDLE_WAITERS = 20, 100, 800
 #: A polling client's interval for a key, and its longest pause for a lock, as against a service without long polls.
 KEY_POLL_SEC, LOCK_POLL_SEC = 1.0, 15.0
-#: Idle waiters start evenly over the average length of a long poll.
-RAMP_SEC = 9.0
 
 #: Figure -> its value with polling, and with long polls.
 WaitingRound = dict[str, tuple[float, float]]
@@ -34,10 +34,12 @@ def measure_waiting(system: System, seconds: float) -> WaitingRound:
         port = system.start()["cp read"].port
         connect = partial(Client, f"https://127.0.0.1:{port}", TOKEN, system.ca)
         with connect() as client:
-            for key in KEYS[:IDLE_WAITERS]:
-                client.put(key, VALUE)
-            polling = _figures(system, client, partial(_poll, connect), LOCK_POLL_SEC, seconds)
-            waiting = _figures(system, client, partial(_watch, connect), None, seconds)
+            versions = {key: client.put(key, VALUE) for key in KEYS[WATCHERS : WATCHERS + IDLE_WAITERS]}
+            polling = _figures(client, partial(_poll, connect), LOCK_POLL_SEC, seconds)
+            waiting = _figures(client, partial(_watch, connect), None, seconds)
+        for figures, interval in ((polling, KEY_POLL_SEC), (waiting, None)):
+            cores = asyncio.run(idle_cores(system, port, versions, interval, 6 * seconds))
+            figures[f"CPU for {IDLE_WAITERS} idle waiters (ms/s)"] = 1000 * cores
     except HoldfastError as error:
         raise BenchmarkError(f"a request failed: {error!r}") from error
     finally:
@@ -55,7 +57,7 @@ def report_waiting(rounds: list[WaitingRound]) -> None:
         print(f"| {name} | {polling:.0f} | {waiting:.0f} | {waiting / polling:.3f} |")
 
 
-def _figures(system: System, client: Client, follow: Follow, poll: float | None, seconds: float) -> dict[str, float]:
+def _figures(client: Client, follow: Follow, poll: float | None, seconds: float) -> dict[str, float]:
     print("  polling" if poll else "  long polls", file=sys.stderr)
     with ThreadPoolExecutor(WATCHERS) as pool:
         holds = [seconds * (13 + 5 * number / LOCKS) for number in range(LOCKS)]
@@ -67,7 +69,6 @@ def _figures(system: System, client: Client, follow: Follow, poll: float | None,
         "lock handover, worst (ms)": 1000 * max(handovers),
         "write to notification, median (ms)": 1000 * median(notifications),
         "write to notification, worst (ms)": 1000 * max(notifications),
-        f"CPU for {IDLE_WAITERS} idle waiters (ms/s)": 1000 * _idle_cores(system, follow, 6 * seconds),
     }
 
 
@@ -116,20 +117,3 @@ def _notification(client: Client, follow: Follow, key: str, delay: float) -> flo
         written = time.monotonic()
         client.put(key, value)
         return noticed.result() - written
-
-
-def _idle_cores(system: System, follow: Follow, seconds: float) -> float:
-    """The cores that all server processes use while IDLE_WAITERS clients each follow a key that does not change."""
-
-    def idle(number: int) -> None:
-        time.sleep(RAMP_SEC * number / IDLE_WAITERS)
-        list(follow(KEYS[number], RAMP_SEC + seconds + 4))
-
-    with ThreadPoolExecutor(IDLE_WAITERS) as pool:
-        running = pool.map(idle, range(IDLE_WAITERS))
-        time.sleep(RAMP_SEC + 1)
-        started, before = time.monotonic(), sum(system.processes.cpu_seconds().values())
-        time.sleep(seconds)
-        cores = (sum(system.processes.cpu_seconds().values()) - before) / (time.monotonic() - started)
-        list(running)
-    return cores
