@@ -164,7 +164,9 @@ class Settings(NodeSettings):
     outbox_max_bytes: int = setting("OUTBOX_MAX_BYTES", 268_435_456, (65_536, 1 << 50), "app_outbox_max_bytes")
     divergence_check_sec: float = setting("DIVERGENCE_CHECK_SEC", 60, (0.5, 86_400))
     secret_key: str
+    #: As of startup. Requests are authenticated by ``server.token_file``, which rereads them from ``secrets_dir``.
     tokens: tuple[Token, ...]
+    secrets_dir: str
     secret_key_previous: str = ""
     session_ttl_sec: int = setting("SESSION_TTL_SEC", 3600, (60, 86_400))
     release: str = ""
@@ -302,6 +304,10 @@ def read_previous_key(directory: str) -> str:
     return read_secret(directory, "secret_key_previous", MIN_SECRET_KEY, "put the old secret_key in it, or delete it")
 
 
+def read_tokens(directory: str) -> str:
+    return read_secret(directory, "api_tokens", 2, "write a JSON list of {name, role, sha256}")
+
+
 def parse_tokens(text: str) -> tuple[Token, ...]:
     fix = "write a JSON list of {name, role, sha256}; `holdfast hash-token` prints the sha256"
     try:
@@ -427,7 +433,8 @@ def load(environ: Mapping[str, str]) -> Settings:
         zone=env.name("ZONE"),
         local_node=local,
         secret_key=read_secret(secrets_dir, "secret_key", MIN_SECRET_KEY, "generate one with: openssl rand -hex 32"),
-        tokens=parse_tokens(read_secret(secrets_dir, "api_tokens", 2, "write a JSON list of {name, role, sha256}")),
+        tokens=parse_tokens(read_tokens(secrets_dir)),
+        secrets_dir=secrets_dir,
         secret_key_previous=read_previous_key(secrets_dir),
         release=env.name("RELEASE") if environ.get("RELEASE", "").strip() else "",
     )

@@ -109,7 +109,7 @@ class Operations:
     def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
         settings = runtime.settings
-        self.tokens, self.check = auth.Tokens(settings.tokens), rate_limits.Check(settings, runtime.counts)
+        self.tokens, self.check = runtime.tokens, rate_limits.Check(settings, runtime.counts)
         self._mode, self._max, self._format = settings.mode, settings.max_value_bytes, settings.data_format
         self._wait = wait = settings.network_timeout_sec
         self._slots = _Slots(settings.requests_at_once, wait)

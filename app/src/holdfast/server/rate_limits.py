@@ -10,6 +10,7 @@ If-Match and its waiters do not, so waiters can never keep the holder from renew
 
 from __future__ import annotations
 
+import functools
 import ipaddress
 import math
 import time
@@ -48,28 +49,26 @@ class Check:
     def __init__(self, settings: Settings, counts: LimitCounts) -> None:
         self._counts = counts
         self._default = _parse(settings.rate_limits)
-        own = {t.name: self._default if t.rate_limit is None else _parse(t.rate_limit) for t in settings.tokens}
-        self._of_tokens = {name: _limits(items, f"token:{name}") for name, items in own.items()}
-        self._reserves = {
-            name: tuple(
-                (counter, seconds, maximum // 2) for counter, seconds, maximum in _limits(items, f"reserve:{name}")
-            )
-            for name, items in own.items()
-        }
+        self._of_token = functools.cache(self._limits_and_reserve)
 
     def __call__(self, token: Token | None, address: str, may_use_reserve: bool = False) -> None:
         """Count one request. If it is over the limit, raise RateLimited with the seconds until it could be admitted."""
         if token is None:
             limits = _limits(self._default, f"address:{network_of(address)}")
         else:
-            limits = self._of_tokens[token.name]
+            limits, reserve = self._of_token(token.name, token.rate_limit)
         wait = self._count(limits)
         if wait and token is not None and may_use_reserve:
-            wait = min(wait, self._count(self._reserves[token.name]))
+            wait = min(wait, self._count(reserve))
         if wait:
             error = RateLimited("rate limit exceeded for this client", wait)
             error.details = {"limits": [{"requests": maximum, "seconds": seconds} for _, seconds, maximum in limits]}
             raise error
+
+    def _limits_and_reserve(self, name: str, rate_limit: str | None) -> tuple[Limits, Limits]:
+        items = self._default if rate_limit is None else _parse(rate_limit)
+        reserve = ((counter, seconds, maximum // 2) for counter, seconds, maximum in _limits(items, f"reserve:{name}"))
+        return _limits(items, f"token:{name}"), tuple(reserve)
 
     def _count(self, limits: Limits) -> int:
         """0 if the request is within the limits, else the seconds until the exceeded window ends."""

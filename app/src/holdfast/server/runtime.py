@@ -23,6 +23,7 @@ from ..telemetry.output import STREAMS, Output
 from .breakers import BreakerAdmin
 from .rate_counts import LimitCounts
 from .shared_state import SharedState, make_directory
+from .token_file import TokenFile
 
 
 class Runtime:
@@ -42,6 +43,13 @@ class Runtime:
         self.metrics = Metrics(settings.mode, settings.node_names)
         self.metrics.version(settings.version)
         self.metrics.formats(**settings.formats)
+        self.tokens = TokenFile(settings.secrets_dir)
+        self.metrics.per_label(
+            "digest",
+            "holdfast_tokens_info",
+            "Always 1; the label identifies the client tokens in use.",
+            lambda: {self.tokens.digest(): 1.0},
+        )
         self.audit = Audit(settings.secret_key, settings.audit_pseudonymise)
         self.nodes = Nodes(settings, notify=lambda name, fields: self.audit.record(name, **fields))
         self.cp: CpService | None = None
