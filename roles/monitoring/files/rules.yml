@@ -150,6 +150,21 @@ groups:
           notice: "That app instance returns 503 `unavailable`, because it cannot write the audit log."
           first: "systemctl status docker; df -h /var/lib/docker"
           runbook_url: docs/alerts/LogBlocked.md
+      # Compares each host and each instance with the host whose tokens changed last. Older images export no digest.
+      - alert: TokensOutdated
+        expr: |
+          group by (region, zone, instance) (
+            (holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"} or holdfast_tokens_info{part_of="holdfast"})
+            unless on (digest) topk(1, holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"})
+          )
+          and on () holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"}
+        for: 5m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} does not use the client tokens that were deployed last."
+          notice: "That host may accept revoked tokens and reject new ones."
+          first: "holdfast-deploy tokens -i INVENTORY --check"
+          runbook_url: docs/alerts/TokensOutdated.md
       - alert: ClientsUseClosedRegion
         expr: sum by (region, mode) (rate(app_requests_total{part_of="holdfast", job="service", status="fenced"}[5m])) > 0.3
         for: 10m

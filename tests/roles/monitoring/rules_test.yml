@@ -13,6 +13,30 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: 'ALERTS{alertname="CircuitBreakerOpen", alertstate="firing", region="east", node="db_g2", severity="warning"}', value: 1}]
 
+  - name: most hosts miss a token change, of which one catches up, and an instance loads other tokens than its host's
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="a1", digest="new"}', values: "-10x9"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="b1", digest="old"}', values: "-90x9"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="c1", digest="old"}', values: "-90x6 stale"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="c1", digest="new"}', values: "_x7 420x2"}
+      - {series: 'holdfast_tokens_info{instance="a1", container="app_cp_1", digest="new"}', values: "1x9"}
+      - {series: 'holdfast_tokens_info{instance="a1", container="app_cp_2", digest="edited"}', values: "_x3 1x6"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="TokensOutdated", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{instance="b1"}', value: 1}, {labels: '{instance="c1"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="TokensOutdated", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{instance="a1"}', value: 1}, {labels: '{instance="b1"}', value: 1}]
+
+  - name: without the hosts' metrics, the instances' tokens cannot be judged
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_tokens_info{instance="a1", digest="new"}', values: "1x9"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="TokensOutdated"}', eval_time: 9m}
+
   - name: one host forwards its logs, and another never has
     interval: 1m
     input_series:
