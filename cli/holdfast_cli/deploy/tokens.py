@@ -1,4 +1,4 @@
-"""`holdfast-deploy token`: add, list and revoke client tokens in an inventory. No host is contacted; `site` deploys the change.
+"""`holdfast-deploy token`: add, list and revoke client tokens in an inventory. No host is contacted; `tokens` deploys the change.
 
 Runs in Holdfast's Python environment with app/src on its path, so that the service's own code validates the tokens.
 """
@@ -70,7 +70,7 @@ def main(command: str, arguments: Sequence[str]) -> int:
     """Run `token`. `command` is the program name to show in messages. Standard output gets only the new token or the list."""
     given, output = _parser(command).parse_args(arguments), sys.stdout
     options = ["-i", given.inventory]
-    site = f"{command} site {shlex.join(options + vault_options.as_arguments(given))}"
+    deploy = f"{command} tokens {shlex.join(options + vault_options.as_arguments(given))}"
 
     def run() -> int:
         tokens = _read(options, command, keys.from_options(given.vault_id, given.vault_password_file, given.ask_vault_pass))
@@ -80,10 +80,10 @@ def main(command: str, arguments: Sequence[str]) -> int:
         elif given.action == "add":
             print(_add(tokens, given, options, command), file=output)
             print(f"Added {given.name} to {tokens.file}. Only its hash is stored, so hand the token to its client now.")
-            print(f"It works once you have run: {site}")
+            print(f"It works once you have run: {deploy}")
         else:
             _revoke(tokens, given.name, options, command)
-            print(f"Removed {given.name} from {tokens.file}.\nThe hosts STILL ACCEPT it until you have run: {site}")
+            print(f"Removed {given.name} from {tokens.file}.\nThe hosts STILL ACCEPT it until you have run: {deploy}")
         return 0
 
     with contextlib.redirect_stdout(sys.stderr), _locked(Path(given.inventory)):
@@ -91,7 +91,7 @@ def main(command: str, arguments: Sequence[str]) -> int:
 
 
 def _parser(command: str) -> argparse.ArgumentParser:
-    parser = Parser(f"{command} token", description="Add, list and revoke client tokens. site deploys the change.")
+    parser = Parser(f"{command} token", description="Add, list and revoke client tokens. The tokens playbook deploys the change.")
     actions = parser.add_subparsers(dest="action", required=True)
     add = actions.add_parser("add", help="create a token and print it, once")
     actions.add_parser("list", help="show each token's name, role, rate limit and prefixes")

@@ -221,7 +221,24 @@ def test_10_the_release_serves_all_data_without_a_failover(user):
     back_up(user, SERVERS)
 
 
-def test_11_the_servers_are_removed(sftp):
+def test_11_a_token_is_revoked_although_the_release_does_not_reload(user, tmp_path):
+    def statuses() -> set[int]:
+        urls = [f"{edge[mode]}/read/no-such-key" for edge in user.edges for mode in PORTS] * 2
+        return {user.client(None).get(url, headers=headers, timeout=5).status_code for url in urls}
+
+    token = user.state_directory / "tokens/read"
+    headers = {"Authorization": f"Bearer {token.read_text().strip()}"}
+    assert statuses() == {404}
+    user.run_cli("token", "add", "successor", "--role=read", "-i", "mine")
+    user.run_cli("token", "revoke", "read", "-i", "mine")
+    with measured(user, tmp_path):
+        user.run_cli("tokens", "-i", "mine")
+    assert statuses() == {401}
+    assert user.running_images() == {recall("version")["images"]["app"]}
+    assert_no_failover(user)
+
+
+def test_12_the_servers_are_removed(sftp):
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     for place in (sftp.place, PLACE):
         shutil.rmtree(place)

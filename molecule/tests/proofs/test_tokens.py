@@ -4,14 +4,20 @@ Each test can be run again on the same lab.
 """
 
 import json
+import re
 import subprocess
 import sys
+import time
 
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, kv_client
 from holdfast_client import Refused
 from measured import measured
 from programs import succeeded
+from regions import until
+from watched import query
+
+STANDBY = "lab-dr1"
 
 
 def deploy(*words: str) -> subprocess.CompletedProcess[str]:
@@ -19,13 +25,35 @@ def deploy(*words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
 
+def timed(*words: str) -> str:
+    started = time.monotonic()
+    output = succeeded(deploy(*words)).stdout
+    print(f"{' '.join(words[:2])}: {time.monotonic() - started:.1f} s")
+    return output
+
+
+def deploy_tokens(lab, directory) -> None:
+    """Deploy under load, and assert that no container restarts and that a pending setting stays pending."""
+    look = "sh -c 'docker inspect -f {{.State.StartedAt}} $(docker ps -qf name=^app_); cat /opt/holdfast/app.yaml'"
+    hosts = [lab.host(name) for name in [*lab.serving, STANDBY]]
+    before = [host.check_output(look) for host in hosts]
+    with measured(lab, directory):
+        timed("tokens", "-eapp_log_level=DEBUG")
+    assert [host.check_output(look) for host in hosts] == before
+
+
+def statuses(lab, token: str, *hosts: str) -> set[int]:
+    urls = [f"https://{lab.hosts[name]['address']}:{port}/v1/kv/billing/own" for name in hosts for port in (5001, 5002)]
+    headers = {"Authorization": f"Bearer {token}"}
+    return {lab.client(None).get(url, headers=headers, timeout=5).status_code for url in urls * 2}
+
+
 @pytest.fixture(scope="module")
 def token(lab, tmp_path_factory):
     if "billing" in succeeded(deploy("token", "list")).stdout:
         succeeded(deploy("token", "revoke", "billing"))
-    made = succeeded(deploy("token", "add", "billing", "--role=write", "--prefix=billing/")).stdout.strip()
-    with measured(lab, tmp_path_factory.mktemp("add")):
-        succeeded(deploy("site", "--tags=app"))
+    made = timed("token", "add", "billing", "--role=write", "--prefix=billing/").strip()
+    deploy_tokens(lab, tmp_path_factory.mktemp("add"))
     return made
 
 
@@ -54,12 +82,31 @@ def test_keys_can_be_imported_and_exported_through_the_edges(lab, token):
 
 
 def test_a_revoked_token_is_refused_in_both_regions(lab, token, tmp_path):
-    succeeded(deploy("token", "revoke", "billing"))
-    with measured(lab, tmp_path):
-        succeeded(deploy("site", "--tags=app"))
-    for address in (lab.hosts[name]["address"] for name in [*lab.serving, "lab-dr1"]):
-        for port in (5001, 5002):
-            answer = lab.client(None).get(
-                f"https://{address}:{port}/v1/kv/billing/own", headers={"Authorization": f"Bearer {token}"}, timeout=5
-            )
-            assert answer.status_code == 401, (address, port, answer.text)
+    assert 401 not in statuses(lab, token, *lab.serving, STANDBY)
+    timed("token", "revoke", "billing")
+    deploy_tokens(lab, tmp_path)
+    assert statuses(lab, token, *lab.serving, STANDBY) == {401}
+
+
+def test_a_host_that_misses_a_revocation_is_named_and_raises_an_alert(lab):
+    def alerted() -> list[str]:
+        """Includes pending alerts, which fire after five minutes."""
+        series = query(lab, "lab-ops1", 'ALERTS{alertname="TokensOutdated"}')
+        return re.findall('instance="(.*?)"', "".join(series))
+
+    missed = lab.serving[-1]
+    leaked = succeeded(deploy("token", "add", "leaked", "--role=read")).stdout.strip()
+    try:
+        timed("tokens")
+    finally:
+        succeeded(deploy("token", "revoke", "leaked"))
+    try:
+        closed_port = {"ansible_port": f"{{{{ 1 if inventory_hostname == '{missed}' else 22 }}}}"}
+        done = deploy("tokens", "-e", json.dumps(closed_port))
+        assert done.returncode != 0 and f"{missed} may" in done.stdout, done.stdout
+        assert statuses(lab, leaked, lab.serving[0], STANDBY) == {401} and 401 not in statuses(lab, leaked, missed)
+        until("the alert names only that host", 90, lambda: alerted() == [missed])
+    finally:
+        timed("tokens")
+    assert statuses(lab, leaked, missed) == {401}
+    until("the alert ends", 90, lambda: not alerted())

@@ -1,6 +1,6 @@
 """Loads the settings as the service does at startup, and prints any error with the role's variable names.
 
-Standard input: {settings, agent, tokens, token_limits}.
+Standard input: {settings, agent}.
 """
 
 import json
@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 from holdfast.errors import SettingsError
-from holdfast.settings import DECLARED, check_rate_limits, load, load_agent, parse_tokens
+from holdfast.settings import DECLARED, load, load_agent
 
 given = json.load(sys.stdin)
 # Placeholders keep the real secrets off the disk. preflight.yml validates the real secrets.
@@ -27,11 +27,8 @@ with tempfile.TemporaryDirectory() as directory:
         load(environment)
         if "WITNESS" in environment:
             load_agent(environment | given["agent"] | {"LOCAL_NODES": environment["LOCAL_NODE"]})
-        parse_tokens(json.dumps(given["tokens"]))
-        if given["token_limits"] not in ("", None):
-            check_rate_limits("app_token_rate_limits", given["token_limits"])
     except SettingsError as problem:
-        message = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
+        message = str(problem).replace("LOCAL_NODE", "LOCAL_NODES")
         variables = {name: setting.variable or name for name, setting in DECLARED.items()}
         named = re.compile(r"\b[A-Z]+(_[A-Z0-9]+)*\b(?= (is|contains|lists|gives|has)\b|,)")
         print(named.sub(lambda it: variables.get(it[0], f"app_{it[0].lower()}"), message))

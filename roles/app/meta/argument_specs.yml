@@ -195,3 +195,5 @@ argument_specs:
   ready: *main
   verify: *main
   leases: *main
+  tokens: *main
+  tokens_preflight: *main

@@ -10,3 +10,9 @@
 
 - name: Start the service
   ansible.builtin.import_tasks: run.yml
+
+- name: Wait until the instances use the tokens, and restart those that cannot reload
+  app_tokens:
+    content: "{{ __app_tokens | to_nice_json }}"
+    state: applied
+  when: not __app_token_file.confirmed and not app_only and not ansible_check_mode

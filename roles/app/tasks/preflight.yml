@@ -53,7 +53,7 @@
   ansible.builtin.command:
     argv: [env, "PYTHONPATH={{ role_path }}/../../app/src", "{{ ansible_playbook_python }}", "{{ role_path }}/files/refused.py"]
     stdin: >-
-      {{ {'settings': __app_settings | from_yaml, 'agent': __app_agent_settings, 'tokens': app_api_tokens, 'token_limits': app_token_rate_limits} | to_json }}
+      {{ {'settings': __app_settings | from_yaml, 'agent': __app_agent_settings} | to_json }}
   vars:
     __app_agent_settings:
       FAILOVER_DETECTION_SEC: "{{ app_failover_detection_seconds | int | string }}"
@@ -107,10 +107,5 @@
     fail_msg: app_secret_key_previous needs 32 characters or more and must differ from app_secret_key; leave it empty when no rotation is under way.
     quiet: true
 
-- name: Assert that there is a token for each role
-  ansible.builtin.assert:
-    that:
-      - app_api_tokens | map(attribute='role') | unique | length == 3
-      - app_api_tokens | rejectattr('sha256', 'match', '^[0-9a-f]{64}$') | length == 0
-    fail_msg: app_api_tokens needs a token for each of read, write and admin, each with its SHA-256 in hexadecimal. See `holdfast-deploy token --help`.
-    quiet: true
+- name: Validate the tokens
+  ansible.builtin.import_tasks: tokens_preflight.yml

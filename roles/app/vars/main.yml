@@ -18,12 +18,11 @@ __app_secrets:
   - {name: secret_key, content: "{{ app_secret_key }}"}
   - {name: secret_key_previous, content: "{{ app_secret_key_previous }}"}
   - {name: redis_password, content: "{{ app_redis_password }}"}
-  - {name: api_tokens, content: "{{ __app_tokens | to_nice_json }}"}
 
 # `holdfast health` reads this file on every run, so a change needs no container restart.
 __app_monitors: {name: monitors.json, content: "{{ app_monitors | to_json if app_monitors else '' }}"}
 
-# Changes with any secret, so that Compose recreates the containers. Omits the certificate, which is reread for each connection.
+# Changes with any secret, so that Compose recreates the containers. Omits the certificate and the tokens, which are reread.
 __app_hash: "{{ __app_secrets | map(attribute='content') | join('|') | hash('sha256') }}"
 
 # Matches the GET /health response of an instance that is ready, or in a standby region.

@@ -21,6 +21,8 @@ ARGUMENT_SPEC = {
     "checkout": {"type": "dict"},  # The description to record. Without it the module only reads.
     # The deployed tokens' hashes. Earlier ones that it lacks are recorded as revoked.
     "tokens": {"type": "list", "elements": "str", "default": [], "no_log": False},
+    # The record as this run first read it. Fails if another run has deployed different tokens since.
+    "checked": {"type": "dict"},
 }
 
 
@@ -58,8 +60,12 @@ def main() -> None:
     if history := read(history_path):
         record = history | {"time": 0} | record  # without a description, this host must not count as the latest deployment
     if module.params["checkout"] and not module.check_mode:
+        updated, checked = token_history(record, module.params["tokens"]), module.params["checked"]
+        if checked is not None and record.get("tokens", []) not in (checked.get("tokens", []), updated["tokens"]):
+            problem = "Another run has changed the tokens since this one began, and this one would undo that."
+            module.fail_json(msg=f"{problem} Update your checkout, then repeat the command.")
         path.parent.mkdir(mode=0o755, exist_ok=True)
-        write(history_path, token_history(record, module.params["tokens"]))
+        write(history_path, updated)
         write(path, module.params["checkout"])
     module.exit_json(changed=False, record=record)
 

@@ -1,0 +1,133 @@
+"""playbooks/tokens.yml, alone and beside `site`. Each host is a directory, and has no running container."""
+
+import json
+import os
+import re
+import shutil
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+import yaml
+from loaded_ansible import ROOT, playbook
+from plays import LOCAL
+from programs import succeeded, write_program
+from real_regions import ssh, wait_for
+from role_modules import copy_common
+
+__all__ = ["ssh"]  # a fixture
+pytestmark = pytest.mark.long
+
+ROLES = {"a": "read", "b": "write", "c": "admin"}
+#: The steps of `site` that concern tokens. It pauses at the step that `pause` names.
+SITE = """
+- hosts: zones
+  tasks:
+    - ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
+    - ansible.builtin.raw: &pause cd {{ playbook_dir }}; touch paused; while test -e paused; do sleep 0.2; done
+      run_once: true
+      when: pause == 'preflight'
+- ansible.builtin.import_playbook: _lock.yml
+- hosts: zones
+  tasks:
+    - ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+    - ansible.builtin.raw: *pause
+      run_once: true
+      when: pause == 'rollout'
+    - ansible.builtin.import_role: {name: app, rolespec_validate: false}
+"""
+
+
+class Deployment:
+    def __init__(self, place, port):
+        self.place, self.port = place, port
+        self.hosts = {name: {"zone": name, "address": "127.0.0.1"} for name in ("one", "two", "three")}
+        shutil.copytree(ROOT / "roles/app", role := place / "roles/app")
+        copy_common(place / "roles")
+        module = role / "library/app_tokens.py"
+        module.write_text(module.read_text().replace('Path("/', 'Path(os.environ["HOST_ROOT"], "'))
+        for name in ("preflight", "install", "configure", "run"):  # their other tasks need Docker or root
+            file = role / f"tasks/{name}.yml"
+            file.write_text(yaml.dump([task for task in yaml.safe_load(file.read_text()) if "tokens" in task["name"]]))
+        for name in ("group_vars", "_lock.yml"):
+            (place / name).symlink_to(ROOT / "playbooks" / name)
+        write_program(place / "docker", '#!/bin/sh\ntest ! -e "$HOST_ROOT/broken"\n')
+        paths = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{place}:{os.environ['PATH']}"}
+        for name, text in {"site": SITE, "tokens": (ROOT / "playbooks/tokens.yml").read_text()}.items():
+            plays = [play | {"environment": paths} if "hosts" in play else play for play in yaml.safe_load(text)]
+            (place / f"{name}.yml").write_text(yaml.dump(plays))
+        for name in self.hosts:
+            (place / name / "etc/holdfast/app/secrets").mkdir(parents=True)
+        (place / "prod").mkdir()
+
+    def run(self, names, *options, file="tokens.yml"):
+        """Deploy a token for each letter of `names`."""
+        tokens = [{"name": name, "role": ROLES.get(name, "read"), "sha256": name * 64} for name in names]
+        variables = LOCAL | {"ansible_become": False, "ansible_host": "127.0.0.1", "ansible_port": self.port}
+        variables |= {"vault_app_api_tokens": tokens, "host_root": f"{self.place}/{{{{ inventory_hostname }}}}"}
+        variables["evidence_lock_file"] = "{{ host_root }}/etc/holdfast/runbook.lock"
+        groups = {"zones": {"children": {"region_east": {"hosts": self.hosts}}}, "operations": {"hosts": {"two": {}}}}
+        (self.place / "prod/hosts.yml").write_text(json.dumps({"all": {"vars": variables, "children": groups}}))
+        roles = f"{self.place}/roles:{ROOT}/roles"
+        return playbook(self.place / file, "-i", self.place / "prod", *options, ANSIBLE_ROLES_PATH=roles)
+
+    @contextmanager
+    def paused_site(self, names, step):
+        with ThreadPoolExecutor() as pool:
+            site = pool.submit(self.run, names, f"-epause={step}", file="site.yml")
+            try:
+                wait_for("site pauses", (self.place / "paused").exists)
+                yield site
+            finally:
+                (self.place / "paused").unlink(missing_ok=True)
+
+    def tokens(self):
+        files = [self.place / name / "etc/holdfast/app/secrets/api_tokens" for name in self.hosts]
+        return ["".join(token["name"] for token in json.loads(file.read_text())) for file in files]
+
+
+@pytest.fixture
+def deployed(tmp_path, ssh):
+    made = Deployment(tmp_path, ssh)
+    succeeded(made.run("abcd", "-epause=never", file="site.yml"))
+    assert len(list(tmp_path.glob("*/var/lib/prometheus/node-exporter/*.prom"))) == 3
+    return made
+
+
+def test_missed_hosts_are_named_and_catch_up_in_the_next_run(deployed):
+    reachable = deployed.hosts["one"]
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        deployed.hosts["one"] = reachable | {"ansible_connection": "ssh", "ansible_port": closed.getsockname()[1]}
+        (deployed.place / "three/broken").touch()
+        done = deployed.run("abce")
+    assert done.returncode != 0 and "one, three" in done.stdout, done.stdout
+    assert deployed.tokens() == ["abcd", "abce", "abce"]
+    deployed.hosts["one"] = reachable
+    (deployed.place / "three/broken").unlink()
+    assert "three, two" in succeeded(deployed.run("abce", "--limit=one")).stdout
+    assert succeeded(deployed.run("abce")).stdout.count("changed=0") == 3
+    assert "token revoke d" in deployed.run("abcde").stdout
+    assert deployed.tokens() == ["abce"] * 3 and not list(deployed.place.glob("*/etc/holdfast/*.lock"))
+
+
+def test_a_dry_run_and_invalid_tokens_change_nothing(deployed):
+    assert succeeded(deployed.run("abc", "--check")).stdout.count("changed=1") == 3
+    for arguments in (["ab"], ["abcx"], ["abc", "-eapp_token_rate_limits=fast"]):
+        assert deployed.run(*arguments).returncode == 2
+    assert deployed.tokens() == ["abcd"] * 3
+
+
+def test_a_site_that_was_in_preflight_does_not_undo_a_revocation(deployed):
+    with deployed.paused_site("abcd", "preflight") as site:
+        succeeded(deployed.run("abc"))
+    assert (site.result().returncode, deployed.tokens()) == (2, ["abc"] * 3)
+
+
+def test_a_site_that_lost_its_lock_does_not_undo_a_revocation(deployed):
+    with deployed.paused_site("abcd", "rollout") as site:
+        refused = deployed.run("abc")
+        assert (refused.returncode, deployed.tokens()) == (2, ["abcd"] * 3)
+        succeeded(deployed.run("abc", "-e", re.findall(r"take_over_lock=\S+", refused.stdout)[0]))
+    assert (site.result().returncode, deployed.tokens()) == (2, ["abc"] * 3)
