@@ -8,7 +8,7 @@
   tasks:
     - name: Lock every host that answers
       when:
-        - evidence_locked_hosts is undefined and not ansible_check_mode
+        - evidence_locked_hosts | default([]) | length == 0 and not ansible_check_mode
         - lookup('ansible.builtin.env', 'HOLDFAST_PLAYBOOK_RUN') != ''
       block:
         - name: Find the hosts that answer

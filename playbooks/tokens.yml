@@ -65,3 +65,16 @@
           The run succeeded on {{ ansible_play_hosts | join(', ') }}. Fix the errors above, then repeat this command.
         quiet: true
       run_once: true
+
+- name: Unlock the deployment
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  ignore_unreachable: true
+  tags: always
+  tasks:
+    - name: Release the lock
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: unlock_deployment
+        rolespec_validate: false

@@ -1,6 +1,6 @@
 """Names a playbook's run for the deployment lock, and releases that lock however the playbook ends.
 
-No play can release it, because Ansible skips the remaining plays after a failure or Ctrl-C.
+A play cannot be relied on to release it, because Ansible skips the remaining plays after a failure or Ctrl-C.
 """
 
 DOCUMENTATION = """
@@ -55,7 +55,12 @@ class CallbackModule(CallbackBase):
         os.environ[VARIABLE] = json.dumps(run)
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        if self._locks and (files := custom_stats(result).get("holdfast_lock")):
+        if not self._locks:
+            return
+        stats = custom_stats(result)
+        for host in stats.get("holdfast_unlocked", []):
+            self._locks.held.pop(host, None)
+        if files := stats.get("holdfast_lock"):
             self._locks.held |= {host: locks.LockFile(become=True, path=path) for host, path in files.items()}
             atexit.register(self._release, os.getpid(), Signals())
 

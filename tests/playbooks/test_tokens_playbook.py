@@ -36,6 +36,7 @@ SITE = """
       run_once: true
       when: pause == 'rollout'
     - ansible.builtin.import_role: {name: app, rolespec_validate: false}
+    - ansible.builtin.import_role: {name: evidence, tasks_from: unlock_deployment}
 """
 
 

@@ -160,3 +160,6 @@ argument_specs:
   renew_deployment:
     short_description: Internal. Renew the deployment lock, or fail if it is lost or a runbook has started
     options: {}
+  unlock_deployment:
+    short_description: Internal. Release the deployment lock before the playbook ends
+    options: {}
