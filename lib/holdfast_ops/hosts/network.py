@@ -128,7 +128,7 @@ def blocked(targets: Sequence[Mapping[str, Any]], answers: Answers) -> list[str]
 
 
 def zone_peers(hosts: Hosts, name: str) -> dict[str, list[Any]]:
-    """Targets for the module network_round_trip: the edges of the region's other zones."""
+    """Where the module network_links measures round trips: the edges of the region's other zones."""
     zones = {other: host for other, host in hosts.items() if host["edge_port"] and host["region"] == hosts[name]["region"]}
     return {other: [host["address"], host["edge_port"]] for other, host in zones.items() if other != name}
 
@@ -153,6 +153,41 @@ def distance(hosts: Hosts, measured: Mapping[str, Mapping[str, int]], declared: 
     return {}
 
 
+def packet_peers(hosts: Hosts, name: str) -> dict[str, list[Any]]:
+    """Where the module network_links sends full-size packets: to all other hosts.
+
+    Only zones connect to an edge, because its firewall would remember any other host as a client (changes/firewall.py).
+    """
+    source = hosts[name]
+    return {
+        other: [_address(host, source), host["edge_port"] if source["edge_port"] else 0]
+        for other, host in hosts.items()
+        if other != name and not host["isolated"] and not source["isolated"]
+    }
+
+
+def packet_warning(limits: Mapping[str, Mapping[str, int]]) -> str:
+    """Describes the links that drop large packets. `limits`: source -> target -> the largest packet that arrives."""
+    links = sorted({" and ".join(sorted((name, peer))) for name in limits for peer in limits[name]})
+    mtu = min(size for sizes in limits.values() for size in sizes.values())
+    return (
+        f"The network drops packets above {mtu} bytes between {', '.join(links)}, so connections can hang. "
+        f"Set the MTU of these hosts' interfaces to {mtu}, and docker_engine_mtu: {mtu} in the inventory, "
+        "or clamp the TCP MSS on the link (docs/networks.md#packet-size)."
+    )
+
+
 FILTERS = {
-    f"network_{each.__name__}": each for each in (address_problems, public_probes, public_verdict, ports, blocked, zone_peers, distance)
+    f"network_{each.__name__}": each
+    for each in (
+        address_problems,
+        public_probes,
+        public_verdict,
+        ports,
+        blocked,
+        zone_peers,
+        distance,
+        packet_peers,
+        packet_warning,
+    )
 }

@@ -29,6 +29,6 @@
     fail_msg: "zone_round_trip_ms is '{{ network_round_trip_ms }}'. Use milliseconds without a unit, such as 80."
     quiet: true
 
-- name: Check the distance between the zones
+- name: Check round trips and packet sizes
   ansible.builtin.include_tasks: distance.yml
   when: network_checks_connections | bool

@@ -100,7 +100,8 @@ def test_latency_to_the_standby_is_not_measured():
 @pytest.mark.long
 @pytest.mark.parametrize(("options", "code"), [((), 2), (("--limit=h1,h2",), 0)])
 def test_latency_is_measured_before_any_service_is_deployed(tmp_path, options, code):
-    local = {name: {"__network_host": host | {"address": "127.0.0.1", "edge_port": free_port()}} for name, host in hosts().items()}
+    loopback = {"address": "127.0.0.1", "public_address": "127.0.0.1"}
+    local = {name: {"__network_host": host | loopback | {"edge_port": free_port()}} for name, host in hosts().items()}
     play = {"tasks": [{"ansible.builtin.import_role": {"name": "network", "tasks_from": "distance"}}]}
     done = run_play(tmp_path, play, *options, hosts=local, variables={"network_round_trip_ms": "400"})
     assert done.returncode == code and "zone_round_trip_ms: " in done.stdout, done.stdout + done.stderr
