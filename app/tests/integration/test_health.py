@@ -20,7 +20,7 @@ from restored import Restorable
 from two_regions import Regions
 
 from holdfast.health import probe as bare
-from holdfast.health.diagnosis import HUNG, REFUSED, SILENT
+from holdfast.health.diagnosis import HUNG, REFUSED, SILENT, UNACCEPTED
 from holdfast.settings import Address, load_redis
 
 WITHIN_SECONDS = 5
@@ -107,7 +107,7 @@ def test_an_unreachable_host_is_distinguished_from_a_hung_node(
             client = waiting.enter_context(socket.socket())
             client.setblocking(False)
             client.connect_ex((address.host, address.port))
-        for answers, expected in ((True, HUNG), (False, SILENT)):
+        for answers, expected in ((True, UNACCEPTED), (False, SILENT)):
             monkeypatch.setattr(bare, "pings", lambda _host, answers=answers: answers)
             assert bare.reach(address, access) == expected
     assert bare.reach(address, access) == REFUSED

@@ -16,10 +16,10 @@ from statuses import AWAY, NAMES, copy, primary
 import holdfast
 from holdfast.cli import main
 from holdfast.health import host
+from holdfast.health.causes import explain
 from holdfast.health.deployment import VARIABLE, Deployment
 from holdfast.health.diagnosis import DRY_RUN, HUNG, REFUSED, SILENT, RegionView, diagnose
 from holdfast.health.findings import Finding, deduplicate, detected
-from holdfast.health.outage import without_symptoms
 from holdfast.health.page import health_page
 from holdfast.health.report import Report, merge_reports
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
@@ -97,8 +97,8 @@ def test_the_diagnosis_from_the_host_of_a_node_takes_precedence() -> None:
     other, here = (diagnose_west(WEST | {"a": AWAY}, EAST, text, a=REFUSED)[1] for text in ("", "Bad file format"))
     reports = {f"h{n}": Report("", tuple(f.values())) for n, f in enumerate((other, here))}
     by_code = {f.code: f for f in merge_reports(reports, Report("", ())).findings}
-    assert list(by_code) == ["NodeDiskWriteFailed", "QuorumAtRisk"]
-    assert by_code["NodeDiskWriteFailed"].seen_by == ("h0", "h1")
+    assert list(by_code) == ["NodeDiskWriteFailed", "NodeDown", "QuorumAtRisk"]
+    assert by_code["NodeDown"].cause == by_code["QuorumAtRisk"].cause == by_code["NodeDiskWriteFailed"].identity
     assert by_code["QuorumAtRisk"].next == by_code["NodeDiskWriteFailed"].next
     assert "-e host=h1 " in by_code["QuorumAtRisk"].next
 
@@ -206,11 +206,7 @@ def test_an_alert_and_a_direct_check_of_one_problem_are_deduplicated() -> None:
     assert [finding.since for finding in deduplicate([direct, pending])] == [30.0]
     late_zones = [replace(alert, code="HighStaleness", labels=direct.labels | {"zone": zone}) for zone in "bc"]
     assert len(deduplicate(late_zones)) == 2, "alerts for different zones must stay separate"
-    assert [finding.code for finding in deduplicate([replace(alert, code="ConnectionFailures"), direct])] == [
-        "NodeDown"
-    ]
-    breaker = replace(alert, code="CircuitBreakerOpen")
-    one, two, three = deduplicate([direct, breaker, other, alert, late])
+    one, two, three = deduplicate([direct, other, alert, late])
     assert one == late
     assert {two.identity, three.identity} == {direct.identity, other.identity}
     [same] = [finding for finding in (two, three) if finding.identity == direct.identity]
@@ -344,24 +340,27 @@ EAST_IS_OFF = (
 @pytest.mark.parametrize(
     "west", [{n: primary(n, "west", 2, PROMOTED) for n in NAMES}, WEST], ids=["failover", "standby"]
 )
-def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Status]) -> None:
+def test_a_lost_region_is_one_problem_while_the_other_serves(west: dict[str, Status]) -> None:
     summary, direct = diagnose(RegionView("west", west, HOSTS), RegionView("east", GONE, HOSTS))
     monitor = alert("MonitoringBroken", host="192.0.2.9")
-    own = Report(summary, (*direct, *EAST_IS_OFF, monitor))
+    own = Report(summary, (*direct, *EAST_IS_OFF, monitor, alert("NodeDownForADay", "critical", host="e1")))
     report = merge_reports({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
-    [finding] = report.findings
+    [problem] = report.problems
+    finding = problem.headline
     assert (finding.code, finding.labels["region"], report.exit_code) == ("RegionUnseen", "east", 3)
-    assert report.text(0).splitlines()[-1].strip() == DRY_RUN.format("dr_follow", "east")
+    assert DRY_RUN.format("dr_follow", "east") in map(str.strip, report.text(0).splitlines())
     assert finding.notice != detected("RegionUnseen", "", "").notice
     assert "dr_failover" not in report.text(0)
 
 
-def test_a_lost_region_suppresses_only_the_alerts_that_it_causes() -> None:
+def test_a_lost_region_explains_only_the_alerts_that_it_causes() -> None:
+    def unexplained(*findings: Finding, alive: str = "west") -> set[str]:
+        return {one.code for one in explain(deduplicate(findings), (), {}, [alive]) if not one.cause}
+
     disk = alert("DiskFills", region="west", instance="w1")
-    assert without_symptoms([*EAST_IS_OFF, disk], {}) == [EAST_IS_OFF[0], disk]
-    assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "east is partitioned, not lost"
-    pending = [replace(EAST_IS_OFF[0], confirmed=False), *EAST_IS_OFF[1:]]
-    assert without_symptoms(pending, {}) == pending
+    assert unexplained(*EAST_IS_OFF, disk) == {"RegionUnseen", "DiskFills"}
+    assert unexplained(*EAST_IS_OFF, alive="east") == {"RegionUnseen", "HostDown", "NoStandby"}, "only partitioned"
+    assert unexplained(replace(EAST_IS_OFF[0], confirmed=False), *EAST_IS_OFF[1:]) == {"HostDown", "NoStandby"}
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@ CODES: dict[str, tuple[str, ...]] = {
     "CircuitBreakerOpen": ("warning", "Minor. The other nodes are serving. With three nodes, one more failure loses quorum and stops CP mode."),
     "ContainerDown": ("warning", "Minor. Another container or zone takes over."),
     "HostDown": ("warning", "Minor. The other zones are serving."),
+    "LinkBroken": ("warning", "A zone that reaches no quorum stops serving CP mode. Replication over the link lags."),
     "MonitoringBroken": ("warning", "None for clients. Alerts may be missed."),
     "NoRegionServes": ("critical", "Total outage."),
     "NoStandby": ("warning", "None now. If the active region is lost, its data can be recovered only from backups."),

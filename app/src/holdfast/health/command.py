@@ -22,12 +22,13 @@ from ..evidence import files
 from ..nodes.status import Status, other_name, with_last_heartbeat
 from ..settings import Address, NodeSettings
 from . import host, monitors
+from .causes import explain
 from .deployment import Deployment
-from .diagnosis import RegionView, diagnose
+from .diagnosis import CUT, LARGE_LOST, SILENT, RegionView, diagnose
 from .findings import Finding, deduplicate, detected
-from .outage import without_symptoms
+from .links import Probe, link_findings, partly_connected
 from .page import health_page
-from .probe import reach
+from .probe import STEP_SEC, reach
 from .report import Report, merge_reports
 
 #: Environment variables in which the host's `holdfast` wrapper passes the host's state (parsed in host.py).
@@ -113,36 +114,65 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
         view = pool.submit(witness.poll)
         queries = _query_monitors(pool, monitoring)
         breakers, beats = pool.submit(_fetch_breakers, port, POLL_TIMEOUT_SEC), pool.submit(instance_observations, port)
-        probes = [_probe_nodes(pool, nodes, config) for nodes in (config.nodes, config.peers)]
+        pending = [_probe_nodes(pool, nodes, config) for nodes in (config.nodes, config.peers)]
         here, there = (poll.wait() for poll in polls)
         last_beats, unchanged, _epoch = beats.result()
         here = {n: with_last_heartbeat(s, last_beats.get(n), unchanged.get(n)) for n, s in here.items()}
+        results = (
+            _probe_results(pool, pending[0], here, config.nodes, config),
+            _probe_results(pool, pending[1], there, config.peers, config),
+        )
         log_tails = dict(host.log_tails(environ.get(LOG_TAILS, "")))
         sides = (
-            _side(config.region, here, config.nodes, probes[0], log_tails, not config.peers),
-            _side(config.peer_region or other_name(config.region, there), there, config.peers, probes[1], {}),
+            _side(config.region, here, config.nodes, results[0], log_tails, not config.peers),
+            _side(config.peer_region or other_name(config.region, there), there, config.peers, results[1], {}),
         )
+        sides = _with_cut_links(*sides, config)
         serves, findings = diagnose(*sides)
         alerts = _alerts(queries, monitoring)
         findings += host.instance(breakers.result(), here, config)
         notes = (*([host.failover(*assess(view.result(), here))] if config.witness else []), *alerts.notes)
     containers = environ.get(CONTAINERS, "")
     findings += [*host.lock(environ.get(LOCK, ""), time.time(), sides), *host.containers(containers)]
-    regions = {address: side.name for side in sides for address in side.hosts.values()}
-    findings += alerts.findings
-    findings = without_symptoms(findings, regions, [side.name for side in sides if not side.silent])
-    return Report(serves, tuple(deduplicate(findings)), alerts.unseen, tuple(host.versions(containers)), notes)
+    deployment = Deployment.load(environ)
+    probes = tuple(
+        Probe(deployment.host, side.name, node, deployment.names.get(address, address), address, side.probes[node])
+        for side in sides
+        for node, address in side.hosts.items()
+    )
+    findings = deduplicate([*link_findings(probes), *findings, *alerts.findings])
+    alive = [side.name for side in sides if not side.silent]
+    explained = explain(findings, probes, {deployment.host: config.region}, alive)
+    return Report(serves, explained, alerts.unseen, tuple(host.versions(containers)), notes, probes)
+
+
+def _with_cut_links(here: RegionView, there: RegionView, config: NodeSettings) -> tuple[RegionView, RegionView]:
+    """Ask this region's nodes about the silent hosts, and mark those that some of them still hear from as CUT."""
+    from ..nodes.poll import RegionNodes  # imported late, as above
+
+    reachable = {node: config.nodes[node] for node, status in here.nodes.items() if status.reachable}
+    if len(reachable) < 2 or SILENT not in (*here.probes.values(), *there.probes.values()):
+        return here, there
+    with RegionNodes(reachable, config.redis, STEP_SEC) as nodes:
+        client_lists = [clients for clients in nodes.clients().values() if clients is not None]
+
+    def marked(side: RegionView) -> RegionView:
+        silent = (node for node, result in side.probes.items() if result == SILENT)
+        cut = {node: CUT for node in silent if partly_connected(side.hosts[node], client_lists)}
+        return replace(side, probes={**side.probes, **cut})
+
+    return marked(here), marked(there)
 
 
 def _side(
     name: str,
     nodes: Mapping[str, Status],
     addresses: Mapping[str, Address],
-    futures: Mapping[str, Future[str]],
+    probes: Mapping[str, str],
     log_tails: Mapping[str, str],
     single_region: bool = False,
 ) -> RegionView:
-    hosts, probes = {n: a.host for n, a in addresses.items()}, {n: f.result() for n, f in futures.items()}
+    hosts = {n: a.host for n, a in addresses.items()}
     return RegionView(name, nodes, hosts, probes, log_tails, single_region)
 
 
@@ -150,6 +180,23 @@ def _probe_nodes(
     pool: ThreadPoolExecutor, nodes: Mapping[str, Address], config: NodeSettings
 ) -> dict[str, Future[str]]:
     return {name: pool.submit(reach, address, config.redis) for name, address in nodes.items()}
+
+
+def _probe_results(
+    pool: ThreadPoolExecutor,
+    pending: Mapping[str, Future[str]],
+    nodes: Mapping[str, Status],
+    addresses: Mapping[str, Address],
+    config: NodeSettings,
+) -> dict[str, str]:
+    """Wait for the probes, and keep the failures that are confirmed, so that one lost packet is no finding.
+
+    A failed poll confirms any. A poll's requests are small, though, so LARGE_LOST may need a second probe.
+    """
+    results = {node: "" if nodes[node].reachable else probe.result() for node, probe in pending.items()}
+    doubtful = {n: addresses[n] for n, probe in pending.items() if nodes[n].reachable and probe.result() == LARGE_LOST}
+    repeated = _probe_nodes(pool, doubtful, config)
+    return results | {node: LARGE_LOST for node, probe in repeated.items() if probe.result() == LARGE_LOST}
 
 
 def _query_monitors(

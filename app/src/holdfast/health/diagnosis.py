@@ -16,9 +16,14 @@ from .findings import WARNING, Finding, detected
 
 #: Results of a connection probe (probe.py). A TLS failure is reported as a message instead.
 REFUSED, SILENT, HUNG = "refused", "silent", "hung"
+#: The host answers pings, but connection attempts time out.
+UNACCEPTED = "unaccepted"
+#: Faults of the link: the node replies only in small packets, or its silent host is talking to other nodes.
+LARGE_LOST, CUT = "mtu", "cut"
 PLAYBOOK = "ansible-playbook {} -i inventories/<env>"
 DRY_RUN = PLAYBOOK.format("runbooks/{}.yml") + " --check -e to={} -e '{{reason: dry run during an incident}}'"
 ZONES = PLAYBOOK.format("playbooks/zones.yml")
+PREFLIGHT = PLAYBOOK.format("playbooks/preflight.yml")
 NEW_CERTIFICATES = PLAYBOOK.format("runbooks/rotate_certificates.yml") + " -e renew=leaves -e '{{reason: {}}}'"
 FREE_DISK_SPACE = PLAYBOOK.format("playbooks/leftovers.yml")
 #: Placeholder for the inventory name of the host where the command runs.
@@ -44,7 +49,7 @@ class RegionView:
     """One region as seen from this host.
 
     ``name``: '' if it is not configured. ``hosts``: node -> address.
-    ``probes``: node -> REFUSED, SILENT, HUNG or a TLS error, for unreachable nodes.
+    ``probes``: node -> the result of its connection probe.
     ``log_tails``: node -> the end of its log, for local nodes that are stopped or have just started.
     ``alone``: there is no other region, so a restarted node needs no confirmation.
     """
@@ -67,7 +72,7 @@ class RegionView:
     @property
     def unseen(self) -> bool:
         """Whether all nodes and their hosts are unreachable."""
-        return self.silent and all(self.probes.get(n, SILENT) == SILENT for n in self.nodes)
+        return self.silent and all(self.probes.get(n, SILENT) in (SILENT, CUT) for n in self.nodes)
 
     def guard(self, node: str) -> Guard | None:
         """The node's own guard, or None if it has none or has not been confirmed since its last restart."""
@@ -153,7 +158,8 @@ def _no_active_region(here: RegionView, there: RegionView) -> Iterator[Finding]:
     elif newer.epoch and (reason == UNCONFIRMED or not silent):
         yield detected("NoRegionServes", f"No region is active: {text}.", DRY_RUN.format("open_region", newer.region))
     elif silent:
-        yield detected("NoRegionServes", f"All nodes in {silent} are down.", next(_down(silent)).next)
+        state = "unreachable from here" if LARGE_LOST in silent.probes.values() else "down"
+        yield detected("NoRegionServes", f"All nodes in {silent} are {state}.", next(_down(silent)).next)
     elif not any(status.guard for status in (*here.nodes.values(), *there.nodes.values())):
         yield detected("NoRegionServes", "No node has been initialized.", ZONES)
     else:
@@ -239,6 +245,11 @@ def _unreachable(side: RegionView, node: str) -> Finding:
     elif probe == SILENT:
         cause = "is unreachable: its host is down, or the network or a firewall blocks it"
         fix = f"ssh {side.hosts[node]} uptime"
+    elif probe in (LARGE_LOST, CUT):
+        cause, fix = "is unreachable over a broken link", f"ping -c 3 {side.hosts[node]}"
+    elif probe == UNACCEPTED:
+        cause = "accepts no connections, but its host is up: a firewall blocks its port, or the node is hung"
+        fix = f"{on_host}timeout 5 docker exec {node} redis-cli ping || docker restart {node}"
     elif probe == HUNG:
         cause = "is not responding, but its host is up: the node is hung, or the host is overloaded"
         fix = f"{on_host}uptime; docker restart {node}"

@@ -9,15 +9,8 @@ from typing import Any
 from .codes import CODES
 
 CRITICAL, WARNING = "critical", "warning"
-#: Code of a cause -> the codes of its symptoms on the same node. If several causes match, the last one wins, so list
-#: the root cause last.
-_SYMPTOMS = {
-    "NodeDown": ("CircuitBreakerOpen", "ConnectionFailures"),
-    "NodeDiskWriteFailed": ("NodeDown", "CircuitBreakerOpen", "ConnectionFailures"),
-}
-#: Quorum findings copy their suggested command from the first unusable node's finding. If ``deduplicate`` replaces
-#: that finding with its root cause, they get the root cause's command too.
-_QUORUM_CODES = ("QuorumAtRisk", "QuorumLost")
+#: Findings about the host that reports them.
+HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +21,7 @@ class Finding:
     ``since``: the start in Unix time, or None if unknown. ``seen_by``: the hosts that report it.
     ``next``: the command to run, optionally after a qualifier such as "on HOST: " (see report.block).
     ``confirmed``: False for a pending alert, which supplies ``since`` but counts only if another source confirms it.
+    ``cause``: the identity of the finding that explains this one (causes.py).
     """
 
     code: str
@@ -39,6 +33,7 @@ class Finding:
     labels: Mapping[str, str] = field(default_factory=dict)
     seen_by: tuple[str, ...] = ()
     confirmed: bool = True
+    cause: tuple[str, ...] | None = None
 
     @property
     def node(self) -> tuple[str, str]:
@@ -62,6 +57,7 @@ class Finding:
         return (self.code, *(f"{name}={value}" for name, value in sorted(identifying.items())))
 
     def as_json(self) -> dict[str, Any]:
+        """Add no field: a control machine with an older release rejects any that it does not know."""
         return {
             "code": self.code,
             "severity": self.severity,
@@ -91,20 +87,7 @@ def deduplicate(findings: Iterable[Finding]) -> list[Finding]:
     Duplicates keep the text of the first and the earliest start time.
     """
     known: dict[tuple[str, ...], Finding] = {}
-    findings = list(findings)
-    causes = {
-        (symptom, item.node): item
-        for code, symptoms in _SYMPTOMS.items()
-        for item in findings
-        if item.code == code and item.confirmed
-        for symptom in symptoms
-    }
-    fixes = {item.next: causes[item.code, item.node].next for item in findings if (item.code, item.node) in causes}
     for item in findings:
-        if cause := causes.get((item.code, item.node)):
-            item = replace(cause, since=item.since, seen_by=item.seen_by)
-        elif item.code in _QUORUM_CODES:
-            item = replace(item, next=fixes.get(item.next, item.next))
         existing = known.get(item.identity)
         if existing is None:
             known[item.identity] = item

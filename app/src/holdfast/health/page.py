@@ -7,6 +7,7 @@ from ..evidence.formatting import timestamp
 from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
 from .findings import CRITICAL, Finding
+from .problems import Problem
 from .report import EXIT_CRITICAL, EXIT_HEALTHY, EXIT_WARNING, Report, age, instruction
 
 
@@ -20,19 +21,34 @@ def health_page(report: Report, now: float) -> str:
         tag("ul", remarks) if remarks else None,
         class_=f"verdict {worst}",
     )
-    body: list[Child] = [tag("h1", "Health report"), verdict, *(_finding(finding, now) for finding in report.findings)]
+    body: list[Child] = [tag("h1", "Health report"), verdict, *(_problem(problem, now) for problem in report.problems)]
     return page("Holdfast health report", STYLE, *body, tag("footer", f"As of {timestamp(now)}."))
 
 
-def _finding(finding: Finding, now: float) -> Html:
+def _problem(problem: Problem, now: float) -> Html:
+    finding = problem.headline
     critical = finding.severity == CRITICAL
-    caption, command = instruction(finding)
     badge = tag("span", "critical" if critical else "warning", class_=f"badge {'failed' if critical else 'unmeasured'}")
     return tag(
         "section",
         tag("h2", printable(finding.code), age(finding, now), " ", badge),
         tag("p", printable(finding.what)),
         tag("p", tag("b", "Impact: "), printable(finding.notice)),
-        tag("p", tag("b", printable(caption))),
-        tag("pre", printable(command)),
+        _command(finding),
+        _consequences(problem, now) if problem.consequences else None,
     )
+
+
+def _command(finding: Finding) -> list[Html]:
+    caption, command = instruction(finding)
+    return [tag("p", tag("b", printable(caption))), tag("pre", printable(command))]
+
+
+def _consequences(problem: Problem, now: float) -> list[Html]:
+    items = []
+    for finding in problem.urgent:
+        title = tag("b", printable(f"CRITICAL {finding.code}{age(finding, now)}: "))
+        command = _command(finding) if finding.next not in ("", problem.cause.next) else None
+        items.append(tag("li", title, printable(finding.what), command))
+    items += [tag("li", printable(summary)) for summary in problem.summaries]
+    return [tag("p", tag("b", "Likely consequences:")), tag("ul", items)]

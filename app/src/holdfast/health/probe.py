@@ -5,37 +5,46 @@ from __future__ import annotations
 import socket
 import ssl
 import struct
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from ..addresses import Address
 from ..nodes.tls import client_context
 from ..settings import RedisAccess
-from .diagnosis import HUNG, REFUSED, SILENT
+from .diagnosis import HUNG, LARGE_LOST, REFUSED, SILENT, UNACCEPTED
 
-#: The timeout for each step: connect, TLS handshake and reply.
+#: The timeout for connecting, and for an ICMP ping.
 STEP_SEC = 1.0
+#: The timeout for the TLS handshake and the replies together.
+EXCHANGE_SEC = 2.0
+#: How long to wait for replies in full-size packets before also trying small ones.
+HEAD_START_SEC = 0.4
+#: The TCP segment size that every IPv4 path must carry.
+SMALL_SEGMENT_BYTES = 536
+#: This much data needs at least one full-size packet.
+LARGE_BYTES = 2000
 
 
 def reach(address: Address, access: RedisAccess) -> str:
-    """Return '' if the node replies, otherwise REFUSED, SILENT, HUNG or a description of the TLS error."""
+    """Return '' if the node replies, otherwise REFUSED, SILENT, UNACCEPTED, HUNG, LARGE_LOST or the TLS error.
+
+    Redis serves its connections in turn, however slow it is. So if a later connection with small packets overtakes one
+    that stays stuck, the fault is in the network.
+    """
     try:
         connected = socket.create_connection((address.host, address.port), STEP_SEC)
     except ConnectionRefusedError:
         return REFUSED
-    except OSError:  # a hung node eventually stops accepting connections
-        return HUNG if pings(address.host) else SILENT
-    with connected:
-        try:
-            if not access.tls:
-                return _ping_redis(connected)
-            context = client_context(access.ca_file, access.cert_file, access.key_file)
-            with context.wrap_socket(connected, server_hostname=address.host) as secured:
-                return _ping_redis(secured)
-        except ssl.SSLCertVerificationError as error:
-            return f"its certificate is invalid ({error.verify_message})"
-        except ssl.SSLError as error:
-            return f"it rejects our client certificate, or does not use TLS ({error.reason})"
-        except OSError:
-            return HUNG
+    except OSError:
+        return UNACCEPTED if pings(address.host) else SILENT
+    family, deadline = connected.family, time.monotonic() + EXCHANGE_SEC
+    with connected, ThreadPoolExecutor(1) as pool:
+        full = pool.submit(_exchange, connected, address, access, LARGE_BYTES, deadline)
+        wait([full], HEAD_START_SEC)
+        # The earlier deadline keeps a node that wakes up at the last moment from answering only the second connection.
+        small = not full.done() and _replies_in_small_packets(family, address, access, deadline - HEAD_START_SEC / 2)
+        overtaken = small and not full.done()
+        return LARGE_LOST if overtaken and full.result() == HUNG else full.result()
 
 
 def pings(host: str) -> bool:
@@ -51,7 +60,51 @@ def pings(host: str) -> bool:
         return False
 
 
-def _ping_redis(connected: socket.socket) -> str:
-    """Send PING. A rejected client certificate only shows up on the first read."""
-    connected.sendall(b"PING\r\n")
-    return "" if connected.recv(1) else HUNG
+def _replies_in_small_packets(family: int, address: Address, access: RedisAccess, deadline: float) -> bool:
+    with socket.socket(family) as small:
+        try:
+            small.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, SMALL_SEGMENT_BYTES)  # limits both directions
+            _until(deadline, small).connect((address.host, address.port))
+        except OSError:
+            return False
+        return not _exchange(small, address, access, 0, deadline)
+
+
+def _exchange(connected: socket.socket, address: Address, access: RedisAccess, size: int, deadline: float) -> str:
+    """Return '' if more than ``size`` bytes get to the node and back, otherwise HUNG or the TLS error."""
+    try:
+        if not access.tls:
+            return _request(connected, access, size, deadline)
+        context = client_context(access.ca_file, access.cert_file, access.key_file)
+        with context.wrap_socket(_until(deadline, connected), server_hostname=address.host) as secured:
+            return _request(secured, access, size, deadline)
+    except ssl.SSLCertVerificationError as error:
+        return f"its certificate is invalid ({error.verify_message})"
+    except ssl.SSLError as error:
+        return f"it rejects our client certificate, or does not use TLS ({error.reason})"
+    except OSError:
+        return HUNG
+
+
+def _request(connected: socket.socket, access: RedisAccess, size: int, deadline: float) -> str:
+    """An error counts as a reply. A rejected client certificate only shows up on the first read."""
+    # Redis sends no large reply before a login. Without the name, this would count as a process without a lease.
+    request = _encode("HELLO", "2", "AUTH", access.username, access.password, "SETNAME", access.client_name)
+    if size:
+        request += _encode("INFO", "default", "x" * size)  # an unknown section is ignored
+    _until(deadline, connected).sendall(request)
+    replies = b""
+    while len(replies) <= size and not any(line.startswith(b"-") for line in replies.splitlines()):
+        if not (received := _until(deadline, connected).recv(65536)):
+            return HUNG
+        replies += received
+    return ""
+
+
+def _encode(*words: str) -> bytes:
+    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%b\r\n" % (len(word), word) for word in map(str.encode, words))
+
+
+def _until(deadline: float, connection: socket.socket) -> socket.socket:
+    connection.settimeout(max(0.001, deadline - time.monotonic()))
+    return connection

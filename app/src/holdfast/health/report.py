@@ -5,21 +5,22 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..escaping import printable
 from ..evidence.formatting import duration
+from .causes import explain
 from .diagnosis import HERE
-from .findings import CRITICAL, Finding, deduplicate, detected
+from .findings import CRITICAL, HOST_LOCAL, Finding, deduplicate, detected
 from .host import differing_versions, image_of
-from .outage import without_symptoms
+from .links import Probe, link_findings
+from .problems import Problem, group
 
 #: Exit codes.
 EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL = 0, 3, 4
-#: If only some hosts report one of these, the network path from those hosts is at fault.
+#: If only some hosts report one of these, the network path from those hosts may be at fault.
 _PATH_DEPENDENT = ("NodeDown", "CircuitBreakerOpen")
-_HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
 #: How much of a failed host's error is shown. The cause is at the end, as in a traceback.
 _ERROR_CHARACTERS = 300
 #: Matches a command that runs a playbook. It must be run on the control machine, whichever host suggests it.
@@ -37,6 +38,7 @@ class Report:
     ``serves``: a description of the active region, or '' if unknown. ``unseen``: what was not checked, and why.
     ``versions``: the service versions on the host. A merged report adds the hosts that run each.
     ``notes``: sentences about the deployment's setup, which do not affect the exit code.
+    ``probes``: which host reaches which node.
     """
 
     serves: str
@@ -44,16 +46,21 @@ class Report:
     unseen: tuple[str, ...] = ()
     versions: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
+    probes: tuple[Probe, ...] = ()
+
+    @property
+    def problems(self) -> list[Problem]:
+        return group(self.findings)
 
     @property
     def exit_code(self) -> int:
-        if any(finding.severity == CRITICAL for finding in self.findings):
+        if any(problem.headline.severity == CRITICAL for problem in self.problems):
             return EXIT_CRITICAL
         return EXIT_WARNING if self.findings else EXIT_HEALTHY
 
     @property
     def verdict(self) -> str:
-        count = len(self.findings)
+        count = len(self.problems)
         return f"{count} problem{'s' if count > 1 else ''}" if count else "No problems found"
 
     @property
@@ -66,23 +73,37 @@ class Report:
         return [*(f"Not checked: {what}." for what in self.unseen), *self.notes]
 
     def as_json(self) -> dict[str, Any]:
-        findings = [finding.as_json() for finding in self.findings]
-        details = {"unseen": list(self.unseen), "versions": list(self.versions), "notes": list(self.notes)}
-        return {"serves": self.serves, "findings": findings, **details}
+        """``findings`` has the critical ones first, then causes before consequences. ``problems`` indexes it."""
+        problems = self.problems
+        findings = [finding for problem in problems for finding in (problem.cause, *problem.consequences)]
+        findings.sort(key=lambda finding: finding.severity != CRITICAL)
+        return {
+            "serves": self.serves,
+            "findings": [finding.as_json() for finding in findings],
+            "problems": [
+                {"cause": findings.index(one.cause), "consequences": list(map(findings.index, one.consequences))}
+                for one in problems
+            ],
+            "unseen": list(self.unseen),
+            "versions": list(self.versions),
+            "notes": list(self.notes),
+            "probes": [asdict(probe) for probe in self.probes],
+        }
 
     @staticmethod
     def from_json(fields: Mapping[str, Any]) -> Report:
         findings = tuple(map(Finding.from_json, fields["findings"]))
-        notes = tuple(fields.get("notes", ()))  # older releases have none
-        return Report(fields["serves"], findings, tuple(fields["unseen"]), tuple(fields["versions"]), notes)
+        notes = tuple(fields.get("notes", ()))  # older releases have neither notes nor probes
+        probes = tuple(Probe(**probe) for probe in fields.get("probes", ()))
+        return Report(fields["serves"], findings, tuple(fields["unseen"]), tuple(fields["versions"]), notes, probes)
 
     def text(self, now: float) -> str:
-        """A summary, then a block for each finding, the most severe first."""
+        """A summary, then a block for each problem, the most severe first."""
         lines = _wrap(f"{self.verdict}: {self.service_summary}")
         for remark in self.remarks:
             lines += _wrap(remark)
-        for finding in self.findings:
-            lines += ["", *block(finding, now)]
+        for problem in self.problems:
+            lines += ["", *block(problem.headline, now), *_consequences(problem, now)]
         return "\n".join(lines) + "\n"
 
 
@@ -109,15 +130,30 @@ def block(finding: Finding, now: float) -> list[str]:
     return lines
 
 
+def _consequences(problem: Problem, now: float) -> Iterator[str]:
+    if problem.consequences:
+        yield "  Likely consequences:"
+    for finding in problem.urgent:
+        yield from _wrap(f"CRITICAL {finding.code}{age(finding, now)}: {finding.what}", "  - ")
+        if finding.next not in ("", problem.cause.next):
+            caption, command = instruction(finding)
+            yield from [*_wrap(caption, "    "), f"      {printable(command)}"]
+    for summary in problem.summaries:
+        yield from _wrap(summary, "  - ")
+
+
 def _wrap(prose: str, indent: str = "") -> list[str]:
     """Wrap text and escape control characters, because findings quote lock files, labels and other programs' errors."""
-    return textwrap.wrap(printable(prose), WIDTH, initial_indent=indent, subsequent_indent="  ", break_on_hyphens=False)
+    hanging = " " * max(2, len(indent))
+    return textwrap.wrap(
+        printable(prose), WIDTH, initial_indent=indent, subsequent_indent=hanging, break_on_hyphens=False
+    )
 
 
 def _seen_by(host: str, finding: Finding) -> Finding:
     """Attribute a finding to ``host``, and fill in the placeholder for its name."""
     finding = replace(finding, next=finding.next.replace(HERE, host))
-    if finding.code not in _HOST_LOCAL:
+    if finding.code not in HOST_LOCAL or "instance" in finding.labels:  # an alert already names its host
         return replace(finding, seen_by=(host,))
     fix = finding.next if _RUNS_A_PLAYBOOK.search(finding.next) else f"on {host}: {finding.next}"
     labels = {**finding.labels, "instance": host}
@@ -156,7 +192,9 @@ def merge_reports(
     """
     regions = regions or {}
     received = {host: report for host, report in reports.items() if report is not None}
-    observed = [_seen_by(host, finding) for host, report in received.items() for finding in report.findings]
+    probes = [replace(probe, source=host) for host, report in received.items() for probe in report.probes]
+    observed = list(link_findings(probes))  # first, so that they replace each host's partial view of the links
+    observed += [_seen_by(host, finding) for host, report in received.items() for finding in report.findings]
     observed += _silent_hosts(reports, alerts, regions, errors or {})
     versions: dict[str, list[str]] = {}
     images: dict[str, list[str]] = {}
@@ -170,8 +208,8 @@ def merge_reports(
     runs = [f"{version} on {', '.join(hosts)}" if len(versions) > 1 else version for version, hosts in versions.items()]
     findings = []
     alive = {regions.get(host, "") for host in received}
-    for finding in deduplicate(without_symptoms([*observed, *alerts.findings], regions, alive)):
-        if finding.code in _PATH_DEPENDENT and 0 < len(finding.seen_by) < len(received):
+    for finding in explain(deduplicate([*observed, *alerts.findings]), probes, regions, alive):
+        if finding.code in _PATH_DEPENDENT and not finding.cause and 0 < len(finding.seen_by) < len(received):
             only = f" Reported only by {', '.join(finding.seen_by)}: check the network path from there."
             finding = replace(finding, what=finding.what + only)
         findings.append(finding)
@@ -181,4 +219,4 @@ def merge_reports(
     serves = "; ".join(f"{', '.join(hosts)}: {text}" if len(views) > 1 else text for text, hosts in views.items())
     unseen = dict.fromkeys(what for report in (*received.values(), alerts) for what in report.unseen)
     notes = dict.fromkeys(note for report in (*received.values(), alerts) for note in report.notes)
-    return Report(serves, tuple(findings), tuple(unseen), tuple(runs), tuple(notes))
+    return Report(serves, tuple(findings), tuple(unseen), tuple(runs), tuple(notes), tuple(probes))
