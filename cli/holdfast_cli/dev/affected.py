@@ -37,6 +37,7 @@ AREAS = {
     f"{APP}/compare {APP}/repair {APP}/slow roles/slow runbooks/heal_data.yml runbooks/find_slow.yml runbooks/open_region.yml": "repair",
     f"{APP}/health {APP}/telemetry roles/monitoring roles/exporters playbooks/health.yml": "monitoring node_faults other_faults",
     f"{APP}/server {CLI}/deploy/tokens.py playbooks/tokens.yml roles/app": "tokens",
+    f"{APP}/health roles/network": "links",
     f"{CLI}/deploy {LIB}/inventory {LIB}/vault {LIB}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
     f"{CLI}/lab {LIB}/lab {LIB}/topology.py {LIB}/filters.py lib/bootstrap.py plugins": "newest",
     f"{LIB}/rollout roles/_common roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",

@@ -92,6 +92,7 @@ GROUPS = {
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")),
     "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
     "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
+    "links": on_new_lab("health and preflight on a link that drops large packets, or all", proof("broken_link")),
     "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", proof("checklist")),
     "repair": on_new_lab("heal_data, find_slow, open_region", proof("repair_runbooks")),
     "bad_disk": on_new_lab("a node goes back to an old, altered copy of its data under load", proof("bad_disk")),
