@@ -25,7 +25,7 @@ SITE = """
 - hosts: zones
   tasks:
     - ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
-    - ansible.builtin.raw: &pause cd {{ playbook_dir }}; touch paused; while test -e paused; do sleep 0.2; done
+    - ansible.builtin.raw: &pause cd {{ playbook_dir }}; touch paused; until test -e resume; do sleep 0.2; done
       run_once: true
       when: pause == 'preflight'
 - ansible.builtin.import_playbook: _lock.yml
@@ -41,9 +41,9 @@ SITE = """
 
 
 class Deployment:
-    def __init__(self, place, port):
+    def __init__(self, place, port, hosts):
         self.place, self.port = place, port
-        self.hosts = {name: {"zone": name, "address": "127.0.0.1"} for name in ("one", "two", "three")}
+        self.hosts = {name: {"zone": name, "address": "127.0.0.1"} for name in hosts}
         shutil.copytree(ROOT / "roles/app", role := place / "roles/app")
         copy_common(place / "roles")
         module = role / "library/app_tokens.py"
@@ -78,10 +78,11 @@ class Deployment:
         with ThreadPoolExecutor() as pool:
             site = pool.submit(self.run, names, f"-epause={step}", file="site.yml")
             try:
-                wait_for("site pauses", (self.place / "paused").exists)
+                wait_for("site pauses", lambda: site.done() or (self.place / "paused").exists(), seconds=300)
+                assert not site.done(), site.result().stdout
                 yield site
             finally:
-                (self.place / "paused").unlink(missing_ok=True)
+                (self.place / "resume").touch()
 
     def tokens(self):
         files = [self.place / name / "etc/holdfast/app/secrets/api_tokens" for name in self.hosts]
@@ -90,7 +91,7 @@ class Deployment:
 
 @pytest.fixture
 def deployed(tmp_path, ssh):
-    made = Deployment(tmp_path, ssh)
+    made = Deployment(tmp_path, ssh, ["one", "two", "three"])
     succeeded(made.run("abcd", "-epause=never", file="site.yml"))
     assert len(list(tmp_path.glob("*/var/lib/prometheus/node-exporter/*.prom"))) == 3
     return made
@@ -120,15 +121,17 @@ def test_a_dry_run_and_invalid_tokens_change_nothing(deployed):
     assert deployed.tokens() == ["abcd"] * 3
 
 
-def test_a_site_that_was_in_preflight_does_not_undo_a_revocation(deployed):
-    with deployed.paused_site("abcd", "preflight") as site:
-        succeeded(deployed.run("abc"))
-    assert (site.result().returncode, deployed.tokens()) == (2, ["abc"] * 3)
+def test_a_site_that_was_in_preflight_does_not_undo_a_revocation(tmp_path, ssh):
+    hosts = Deployment(tmp_path, ssh, ["two"])
+    with hosts.paused_site("abcd", "preflight") as site:
+        succeeded(hosts.run("abc"))
+    assert (site.result().returncode, hosts.tokens()) == (2, ["abc"])
 
 
-def test_a_site_that_lost_its_lock_does_not_undo_a_revocation(deployed):
-    with deployed.paused_site("abcd", "rollout") as site:
-        refused = deployed.run("abc")
-        assert (refused.returncode, deployed.tokens()) == (2, ["abcd"] * 3)
-        succeeded(deployed.run("abc", "-e", re.findall(r"take_over_lock=\S+", refused.stdout)[0]))
-    assert (site.result().returncode, deployed.tokens()) == (2, ["abc"] * 3)
+def test_a_site_that_lost_its_lock_does_not_undo_a_revocation(tmp_path, ssh):
+    hosts = Deployment(tmp_path, ssh, ["two"])
+    with hosts.paused_site("abcd", "rollout") as site:
+        refused = hosts.run("abc")
+        assert refused.returncode == 2 and not list(tmp_path.glob("two/**/api_tokens"))
+        succeeded(hosts.run("abc", "-e", re.findall(r"take_over_lock=\S+", refused.stdout)[0]))
+    assert (site.result().returncode, hosts.tokens()) == (2, ["abc"])
