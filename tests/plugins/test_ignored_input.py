@@ -85,6 +85,7 @@ def test_an_inventory_from_init_with_other_peoples_variables_gets_no_warning(tmp
         "web": "[web]\nwww app_worker=3",
         "group_vars/README.md": "Ask Anna.",
         "group_vars/later.yml": SETTING,
+        "versions.lock.yml": "versions:\n  vars:\n    known:\n    - settings:\n        app_workers: 2",
         "group_vars/all/a.yml": "{cores: 2, app_workers: '{{ cores }}', vault_alerts_slack_url: x}",
         "group_vars/all/b.yml": "{nginx_port: 80, foreign_names: [nginx_*, group_vars/later.yml]}",
         "host_vars/a1.example.net.yml": "{app_workers: 4, ansible_ssh_host: a1}",

@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible import constants, context
 
+from ..inventory.inventory_archive import GENERATED
 from ..inventory.inventory_files import OTHER_NAMES, may_be_source
 from .finding import Finding, nearest
 from .written import Written, shown, text_of
@@ -47,7 +48,7 @@ def _unread(written: Written, directory: Path) -> Iterator[tuple[Path, str]]:
                 yield path, f"Ansible reads variables from {folder}. Rename it"
         elif directory in written.sources and not (path in written.source_texts and may_be_source(path)):
             names = {name for name in ASSIGNMENT.findall(text_of(path)) if "_" in name}
-            if names & written.catalog.settings and path.name != "kit.ini":
+            if names & written.catalog.settings and path.name not in (*GENERATED, "kit.ini"):
                 yield path, "it is not an inventory source. Put its settings into a .yml file in group_vars/all"
 
 

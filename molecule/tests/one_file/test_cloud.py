@@ -89,6 +89,7 @@ class Operator(Deployer):
         print(done.stdout, done.stderr)
         record = json.loads(max(self.state_directory.glob(f"evidence/*-{runbook}/record.json")).read_text())
         assert done.returncode == 0, record.get("reasons")
+        assert "is ignored" not in done.stderr, "a correct inventory must get no such warning"
         return done.stdout + done.stderr, record
 
 
