@@ -20,3 +20,6 @@
 
 - name: Configure monitoring
   ansible.builtin.import_playbook: monitoring.yml
+
+- name: Unlock the deployment
+  ansible.builtin.import_playbook: _unlock.yml

@@ -67,14 +67,4 @@
       run_once: true
 
 - name: Unlock the deployment
-  hosts: zones:operations
-  gather_facts: false
-  become: true
-  ignore_unreachable: true
-  tags: always
-  tasks:
-    - name: Release the lock
-      ansible.builtin.import_role:
-        name: evidence
-        tasks_from: unlock_deployment
-        rolespec_validate: false
+  ansible.builtin.import_playbook: _unlock.yml

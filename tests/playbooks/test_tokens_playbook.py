@@ -51,7 +51,7 @@ class Deployment:
         for name in ("preflight", "install", "configure", "run"):  # their other tasks need Docker or root
             file = role / f"tasks/{name}.yml"
             file.write_text(yaml.dump([task for task in yaml.safe_load(file.read_text()) if "tokens" in task["name"]]))
-        for name in ("group_vars", "_lock.yml"):
+        for name in ("group_vars", "_lock.yml", "_unlock.yml"):
             (place / name).symlink_to(ROOT / "playbooks" / name)
         write_program(place / "docker", '#!/bin/sh\ntest ! -e "$HOST_ROOT/broken"\n')
         paths = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{place}:{os.environ['PATH']}"}
