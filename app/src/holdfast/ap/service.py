@@ -206,6 +206,12 @@ class ApService:
             return None
         return self._nodes.guards.withheld() or (Fenced.code if self._is_fenced() else Unavailable.code)
 
+    def node_latency_sec(self) -> float:
+        """How long the latest poll took on the node that requests try first."""
+        nodes = self._nodes
+        tried = (n for n in self._order if nodes.breakers[n].allows() and nodes.guards.usable(n))
+        return nodes.poll_sec[next(tried, self._order[0])]
+
     def lacks_room(self, full: Collection[str]) -> bool:
         """Whether at least one member is reachable, and all reachable members are in ``full``."""
         answering = [n for n in self._order if self._nodes.answering(n) and self._nodes.guards.usable(n)]

@@ -155,6 +155,12 @@ class CpService:
             return None
         return None if self._raise_just_began() else NoQuorum.code
 
+    def node_latency_sec(self) -> float:
+        """How long a majority took to answer the latest polls. A silent node counts as a timeout."""
+        nodes = self._nodes
+        times = sorted(nodes.poll_sec[n] if nodes.answering(n) else self._timeout for n in nodes.guards.members())
+        return times[len(times) // 2]
+
     def _raise_just_began(self) -> bool:
         nodes, book = self._nodes, self._nodes.guards
         raising = book.raising(lambda node: nodes.answering(node) and node not in book.distrusted)

@@ -95,6 +95,8 @@ class Nodes:
         #: With two regions: the connection generation on which each node was seen confirmed (``_note_confirmed``).
         self._confirmed: dict[str, int] = {}
         self._silent: set[str] = set()
+        #: How long each node's last poll took to succeed or fail.
+        self.poll_sec = dict.fromkeys(self.names, 0.0)
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
         #: The nodes on which, at the last check, workers had reported having no witness lease (region/detection.py).
@@ -373,6 +375,7 @@ class Nodes:
 
         def finish(outcome: Answer | Failed) -> None:
             done = time.monotonic()
+            self.poll_sec[name] = done - now
             if isinstance(outcome, Failed) and outcome.reason not in _REPLICA:
                 self._silent.add(name)
                 record(False, done, outcome.reason)

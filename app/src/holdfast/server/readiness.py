@@ -18,11 +18,11 @@ def ready(runtime: Runtime) -> Response:
         about["full_nodes"] = full
         if runtime.lacks_room(full):
             about["warning"] = STORE_FULL
+    # A slow instance stays ready too. Only an edge can tell whether another zone is faster.
+    headers = [*default_headers(), ("Server-Timing", f"nodes;dur={1000 * runtime.node_latency_sec():.0f}")]
     if reason is None:
-        return json_response(200, {"status": "READY", **about}, default_headers())
-    return json_response(
-        503, {"status": "NOT_READY", **about, "reason": reason}, [*default_headers(), ("Retry-After", "1")]
-    )
+        return json_response(200, {"status": "READY", **about}, headers)
+    return json_response(503, {"status": "NOT_READY", **about, "reason": reason}, [*headers, ("Retry-After", "1")])
 
 
 def live(runtime: Runtime) -> Response:

@@ -137,6 +137,10 @@ class Runtime:
         """Whether the other region may have taken over, so that nothing may be acknowledged. Does no I/O."""
         return self._lease is not None and ticks.boottime() >= self._lease.until
 
+    def node_latency_sec(self) -> float:
+        """The latest round-trip time to the nodes that a request waits for. Does no I/O."""
+        return (self.cp or self.need_ap()).node_latency_sec()
+
     def lacks_room(self, full: list[str]) -> bool:
         """Whether writes are refused because these nodes are full. Does no I/O."""
         return (self.cp or self.need_ap()).lacks_room(full)
