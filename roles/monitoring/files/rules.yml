@@ -475,6 +475,19 @@ groups:
           notice: "A few milliseconds of extra latency: other zones serve this zone's requests."
           first: "docker ps -a --filter name=app_"
           runbook_url: docs/alerts/ZoneNotReady.md
+      - alert: ZoneSlow
+        # The range bridges the gaps between repeated handovers.
+        expr: |
+          max by (region, zone, instance, proxy) (
+            max_over_time(haproxy_backend_active_servers{part_of="holdfast", job="edge", proxy=~".p_faster_zones"}[5m])
+          ) > 0
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "Zone {{ $labels.zone }} is slow, so its edge forwards requests to backend {{ $labels.proxy }}."
+          notice: "Faster zones serve this zone's requests, so the region has less spare capacity."
+          first: "docker logs --since 1h edge 2>&1 | sed -n /Handover/p"
+          runbook_url: docs/alerts/ZoneSlow.md
       - alert: NameServerDown
         expr: max by (instance) (probe_success{part_of="holdfast", job="dns"}) == 0
         for: 1m

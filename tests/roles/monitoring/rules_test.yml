@@ -422,6 +422,17 @@ tests:
           - {labels: '{alertname="ZoneNotReady"}', value: 1}
           - {labels: '{alertname="JobMissing"}', value: 5}
 
+  - name: repeated handovers raise ZoneSlow, and a single short one does not
+    interval: 1m
+    input_series:
+      - {series: 'haproxy_backend_active_servers{job="edge", zone="a", proxy="cp_faster_zones"}', values: "2x3 0 2x3 0 1x3"}
+      - {series: 'haproxy_backend_active_servers{job="edge", zone="b", proxy="ap_faster_zones"}', values: "2x2 0x10"}
+    promql_expr_test:
+      - expr: sum by (zone) (ALERTS{alertstate="firing", alertname="ZoneSlow"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{zone="a"}', value: 1}
+
   - name: one node is damaged, one is never verified, and a replica needs no verification
     interval: 1m
     input_series:
