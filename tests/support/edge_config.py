@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-from role_rendering import render
+from role_rendering import ROLES, render
 
 #: Matches an address of the edge container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
 LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
@@ -29,4 +29,5 @@ def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free
         config = config.replace(f" {address}", f" {replacement}")
     # Give abstract sockets a unique prefix, because the whole network namespace shares their names.
     config = config.replace("abns@", f"abns@{min(ports.values())}-")
+    config = config.replace("lua-load /etc/haproxy", f"lua-load {ROLES}/edge/files")
     return re.sub(r"/(etc/haproxy|run/haproxy|run/holdfast)\b", str(directory), config), ports

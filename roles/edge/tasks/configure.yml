@@ -19,6 +19,16 @@
 - name: Install the custom certificate and key
   ansible.builtin.import_tasks: given_certificate.yml
 
+- name: Install the script that hands a slow zone's requests over
+  ansible.builtin.copy:
+    src: handover.lua
+    dest: /etc/holdfast/edge/handover.lua
+    owner: root
+    group: root
+    mode: "0644"
+  when: edge_peers | length > 0
+  notify: Reload the edge
+
 - name: Validate and write HAProxy's configuration
   ansible.builtin.template:
     src: haproxy.cfg.j2
