@@ -58,6 +58,19 @@ def wait_until_ready(lab) -> None:
                 time.sleep(0.5)
 
 
+def serving_zone(response) -> str:
+    """The zone whose instance answered a request that had no cookie."""
+    return response.cookies.get("HOLDFAST_REPLICA", "").rsplit("-", 2)[0]
+
+
+def wait_until_local(lab, edge, mode) -> None:
+    """Wait until the edge's own zone serves its requests. On a busy machine, it may have handed them over."""
+    end = time.monotonic() + 180
+    while serving_zone(lab.client().get(f"{edge[mode]}/read/nothing", timeout=20)) != edge["zone"]:
+        assert time.monotonic() < end, f"zone {edge['zone']} still hands its {mode} requests over"
+        time.sleep(0.5)
+
+
 class Client(threading.Thread):
     """Writes a key and reads it back through one edge, ten times a second, until `stopping` is set."""
 

@@ -71,7 +71,7 @@ GROUPS = {
     "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]),
     "locks": on_new_lab("commands and a watcher through a rollout, a lost zone and a switchover", proof("locks")),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
-    "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
+    "edge": on_new_lab("your own certificate; replacing an edge; a slow zone", long(GIVEN_CERTIFICATE), proof("edge", "slow_zone")),
     "zone_loss": on_new_lab(
         "a lost zone, the firewall, the Compose quick start",
         molecule("reachability", "quick_try", "zone_loss"),

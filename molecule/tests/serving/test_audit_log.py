@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 
 import pytest
 from audit_log import wait_for
+from clients import wait_until_local
 
 FILE = "/var/log/holdfast/audit.jsonl"
 
@@ -79,6 +80,7 @@ def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
     """Each rejection is logged in the zone that received the request. An authorized read is not logged."""
     name = next(name for name in lab.serving if lab.hosts[name]["zone"] == edge["zone"])
     key, token, value = f"audited-{uuid.uuid4()}", f"made-up-{uuid.uuid4()}", f"value-{uuid.uuid4()}"
+    wait_until_local(lab, edge, mode)
     started = now()
     refused = lab.client(None).get(f"{edge[mode]}/read/{key}", headers={"Authorization": f"Bearer {token}"}, timeout=5)
     forbidden = lab.client("read").post(f"{edge[mode]}/write/{key}", data=value, timeout=5)

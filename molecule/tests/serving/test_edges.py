@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import requests
+from clients import wait_until_local
 from regions import last_answer
 
 
@@ -78,5 +79,6 @@ def test_edge_finds_a_recreated_app_instance(lab, mode):
         recreated = pool.submit(host.check_output, recreate)
         last_answer(120, answering, lambda _: recreated.done())
     recreated.result()
+    wait_until_local(lab, edge, mode)
     for replica in (f"{edge['zone']}-{mode}-{number}" for number in (1, 2)):
         assert last_answer(45, answering, replica.__eq__) == replica

@@ -43,6 +43,7 @@ def test_other_edges_still_trust_an_edge_with_a_custom_certificate(lab, given):
     zone = given
     for other in lab.serving[1:]:
         seen = {name: state for name, state in states(lab.host(other)).items() if name.endswith(f"/edge_{lab.hosts[zone]['zone']}")}
+        seen = {name: state for name, state in seen.items() if "_faster_zones/" not in name}  # normally unused
         assert {name.partition("/")[0] for name in seen} == {"cp_other_zones", "ap_other_zones", "cp_peer_checks", "ap_peer_checks"}
         assert set(seen.values()) <= {"UP", "UP 1/2"}, f"{other} sees {seen}"
 
