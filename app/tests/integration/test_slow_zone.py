@@ -86,7 +86,7 @@ def test_a_slow_zone_hands_over(directory: Path, mode: str, fault: Fault, older_
         assert {served_by(reply) for reply in writes(a, 8)} == {"a"}
         with fault(a), ThreadPoolExecutor() as pool:
             started = time.monotonic()
-            before = pool.submit(writes, a, LIMIT_SEC, a.chosen)
+            before = pool.submit(writes, a, LIMIT_SEC, lambda: a.chosen() == {"b", "c"})
             wait_for("the handover", lambda: a.chosen() == {"b", "c"}, LIMIT_SEC, pause=0.1)
             seconds = time.monotonic() - started
             after = writes(a, 8)
