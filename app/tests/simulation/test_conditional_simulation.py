@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from functools import partial
 
+import conditional_world
+import disk_world
 import pytest
 from conditional_scenes import SCENES, play
-from conditional_world import CONTROLS, run
 from seeds import WANTED, explain, find_violation, run_seeds
 
 #: The number of seeds per world. A short run needs few, because conditional_scenes.py covers the rare races.
@@ -22,11 +23,13 @@ PER_WORLD = {
     "conditional-changing": ("collection", "promises copied", "3 to 4", "4 to 5", "5 to 4", "4 to 3"),
     "conditional-promoted": ("collection", "planned move", "failover", "restore", "ballot while unsettled"),
 }
+#: Each negative control, and the module that defines it and its world.
+CONTROLS = {control: module for module in (conditional_world, disk_world) for control in module.CONTROLS}
 
 
 @pytest.mark.parametrize("world", PER_WORLD)
 def test_every_history_is_linearizable_with_growing_versions(world: str) -> None:
-    total = run_seeds(partial(run, world), SEEDS)
+    total = run_seeds(partial(conditional_world.run, world), SEEDS)
     assert not total.problems, explain(world, total)
     assert total.quiet < total.busy * 2, "too many seeds had too few operations or faults"
     for what in (*EVERYWHERE, *PER_WORLD[world]):
@@ -36,8 +39,9 @@ def test_every_history_is_linearizable_with_growing_versions(world: str) -> None
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    world, known, most = CONTROLS[control]
-    seed, output = find_violation(world, partial(run, world), control, known, most)
+    module = CONTROLS[control]
+    world, known, most = module.CONTROLS[control]
+    seed, output = find_violation(world, partial(module.run, world), control, known, most)
     print(f"{control}: found by seed {seed}; {output}")
 
 

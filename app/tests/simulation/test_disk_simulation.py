@@ -1,12 +1,12 @@
-"""Bad disks, and the verification of restarted nodes. Each rule has a negative control."""
+"""Bad disks, and the verification of restarted nodes. test_conditional_simulation.py runs the negative controls."""
 
 from __future__ import annotations
 
 from functools import partial
 
 import pytest
-from disk_world import CONTROLS, DAMAGE, run
-from seeds import WANTED, explain, find_violation, run_seeds
+from disk_world import DAMAGE, run
+from seeds import WANTED, explain, run_seeds
 
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
 #: Faults and events that must occur more than once per 25 seeds.
@@ -21,10 +21,3 @@ def test_every_history_is_linearizable_and_every_node_votes_again(world: str) ->
     for what in ("verified", "caught up", "collection", *EXPECTED[world]):
         assert (total.seen + total.faults)[what] > total.busy / 25, what
     print(total, dict(total.seen))
-
-
-@pytest.mark.parametrize("control", sorted(CONTROLS))
-def test_negative_control(control: str) -> None:
-    world, known, most = CONTROLS[control]
-    seed, output = find_violation(world, partial(run, world), control, known, most)
-    print(f"{control}: found by seed {seed}; {output}")
