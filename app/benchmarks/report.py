@@ -1,21 +1,21 @@
-"""Prints the benchmark's rounds as Markdown tables. Every figure is a median over the rounds."""
+"""Prints the benchmark's rounds as Markdown tables. Every figure is a median over the rounds or their turns."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 
-from measure import CONTENDERS, DISTANT_RATE, LOW_RATE, DistantRound, Load, Round
+from measure import CONTENDERS, DISTANT_RATE, LOW_RATE, OPERATIONS, DistantRound, Load, Round
+from ratios import paired_ratio
 
 #: The names of the systems. SOURCE is the checkout given with --source.
 HOLDFAST, SOURCE, ETCD = "holdfast", "source", "etcd"
 QUIET_CORES = 0.1
-OPERATIONS = ("write", "read", "cas")
 
 
 def report(systems: Mapping[str, Sequence[Round]]) -> None:
     peaks = {
-        (system, name): [one.peak[name].result.rate for one in rounds]
+        (system, name): [load.result.rate for one in rounds for load in one.peak[name]]
         for system, rounds in systems.items()
         for name in rounds[0].peak
     }
@@ -23,10 +23,11 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
     for (system, name), rates in peaks.items():
         rounds = systems[system]
         label = f"{name} (source)" if system == SOURCE else name
-        low, peak, half = ([getattr(one, load)[name] for one in rounds] for load in ("low", "peak", "half"))
+        low, half = [one.low[name] for one in rounds], [one.half[name] for one in rounds]
+        peak = [load for one in rounds for load in one.peak[name]]
         baselines = {ETCD: peaks.get((ETCD, f"etcd {name.split()[-1]}")), SOURCE: peaks.get((SOURCE, name))}
         ratios = [
-            f"{median(rates) / median(baseline):.2f} x {other}"
+            f"{paired_ratio(rates, baseline)} x {other}"
             for other, baseline in baselines.items()
             if baseline and other != system
         ]
@@ -36,7 +37,8 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
         client = f"{median(load.client_cpu_ms for load in peak):.3f}"
         cpu.append([label, _cpu(low), _cpu(peak), client])
     at_low = f"CPU ms per request at {LOW_RATE}/s"
-    _table(["operation", "peak requests/s", "range", "ratio", "p50 ms at half", "p99 ms at half", at_low], headline)
+    at_peak = ["peak requests/s", "range", "ratio (95% interval)"]
+    _table(["operation", *at_peak, "p50 ms at half", "p99 ms at half", at_low], headline)
     idle = [
         [system, _parts([one.idle_cores for one in rounds], 3), _parts([one.memory_mib for one in rounds], 0)]
         for system, rounds in systems.items()

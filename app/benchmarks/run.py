@@ -3,7 +3,7 @@
     .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT] [--rtt 2,30] [--waiting]
 
 The path is a TLS client, HAProxy, the service and three Redis nodes, configured by the roles' templates and defaults.
-The systems take turns, and only one runs at a time. app/README.md describes the method.
+The systems take turns, and only one is under load at a time. app/README.md describes the method.
 The first run unpacks HAProxy, Redis and etcd from Debian 13 into .venv. Data goes to $TMPDIR, or else to /var/tmp.
 
 Exit codes: 1 if a request failed or the audit log is incomplete, 2 for bad arguments or a missing program.
@@ -18,13 +18,13 @@ import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from itertools import product
 from pathlib import Path
 
 from load import CONNECTIONS, BenchmarkError
-from measure import DistantRound, Round, measure, measure_distant
+from measure import TURN_SEC, TURNS, DistantRound, Round, blaming, measure, measure_distant
 from report import ETCD, HOLDFAST, SOURCE, report, report_distant
 from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 from waiting import WaitingRound, measure_waiting, report_waiting
@@ -60,21 +60,26 @@ def main() -> int:
     rounds: dict[str, list[Round]] = defaultdict(list)
     distant: dict[tuple[str, float], list[DistantRound]] = defaultdict(list)
     waiting: list[WaitingRound] = []
-    for number in range(1, given.rounds + 1):
-        for rtt, name in product(given.rtt or [0], systems):
-            print(f"Round {number} of {given.rounds}: {name}" + (f", {rtt:g} ms" if rtt else ""), file=sys.stderr)
-            try:
+    turns = 1 if given.quick else TURNS
+    try:
+        for number in range(1, given.rounds + 1):
+            print(f"Round {number} of {given.rounds}", file=sys.stderr)
+            if given.waiting:
                 with temporary() as directory:
-                    system = systems[name](Path(directory), round_trip_ms=rtt)
-                    if given.waiting:
-                        waiting.append(measure_waiting(system, given.seconds))
-                    elif rtt:
+                    waiting.append(measure_waiting(systems[HOLDFAST](Path(directory)), given.seconds))
+            elif given.rtt:
+                for rtt, name in product(given.rtt, systems):
+                    with temporary() as directory, blaming(f"{name}, {rtt:g} ms"):
+                        system = systems[name](Path(directory), round_trip_ms=rtt)
                         distant[name, rtt].append(measure_distant(system, given.seconds))
-                    else:
-                        rounds[name].append(measure(system, given.only, given.seconds))
-            except BenchmarkError as error:
-                print(f"The benchmark of {name} failed: {error}", file=sys.stderr)
-                return 1
+            else:
+                with ExitStack() as directories:
+                    fresh = {name: new(Path(directories.enter_context(temporary()))) for name, new in systems.items()}
+                    for name, measured in measure(fresh, given.only, given.seconds, turns).items():
+                        rounds[name].append(measured)
+    except (BenchmarkError, OSError) as error:
+        print(f"The benchmark failed: {error}", file=sys.stderr)
+        return 1
     if waiting:
         report_waiting(waiting)
         return 0
@@ -85,6 +90,7 @@ def main() -> int:
     if distant:
         report_distant(distant)
     else:
+        print(f"Peaks and their ratios are from {given.rounds * turns} turns of {min(given.seconds, TURN_SEC):g} s.")
         report(rounds)
     return 0
 
@@ -100,7 +106,7 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="one round with loads of half a second, as a smoke test")
     parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
-    parser.add_argument("--seconds", type=float, default=3, help="duration of each load (default: %(default)s)")
+    parser.add_argument("--seconds", type=float, default=3, help="of each fixed-rate load (default: %(default)s)")
     parser.add_argument("--workers", type=int, help="per app instance (default: as the role deploys it)")
     parser.add_argument("--only", default=",".join(MODES), help="what to measure (default: %(default)s)")
     parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")

@@ -22,6 +22,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "app/benchmarks"))
 import contention  # noqa: E402
 import load  # noqa: E402
+from ratios import median_interval, paired_ratio  # noqa: E402
 
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nvalue"
 RESPONSES = {
@@ -116,6 +117,16 @@ def test_the_contention_benchmark_fails_if_increments_are_lost_or_duplicated(tls
         reader, writer = (InMemory(1, tls[0], "token") for _ in range(2))
     with nullcontext() if step == 1 else pytest.raises(load.BenchmarkError):
         assert contention.contend(reader, [writer], "key", 0.01).updates == 3
+
+
+@pytest.mark.parametrize(("count", "ranks"), [(5, None), (6, (1, 6)), (10, (2, 9)), (30, (10, 21)), (100, (40, 61))])
+def test_the_interval_of_a_median_has_the_ranks_of_the_sign_test(count: int, ranks: tuple[int, int] | None) -> None:
+    assert median_interval(range(count, 0, -1)) == ranks
+
+
+def test_a_ratio_is_not_affected_by_the_machines_drift_or_by_one_stall() -> None:
+    baseline = [1000 + 200 * turn for turn in range(10)]
+    assert paired_ratio([*(0.9 * rate for rate in baseline[:-1]), 1], baseline) == "0.90 (0.90 to 0.90)"
 
 
 def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:
