@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import signal
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import SRC, USUAL, App, Cluster, wait_for
+from cluster import App, Cluster, wait_for
 from disks import GUARD, PATIENT, aof, contents, damaged, identical, is_trusted, put_everywhere, stopped
+from releases import last_release
 from test_health import findings
 from test_repair import fill, load, repair
 from two_regions import Regions
@@ -33,7 +33,7 @@ def test_old_and_altered_data_is_not_served_and_is_corrected_and_reported(cluste
     bad, *good = cluster.nodes.values()
     put_everywhere(cluster, app, {"altered": b"balance=1000", "replaced": b"old", "collected": b"old", "name": b"1"})
     bad.client().hset("ap:unreplicated", mapping={"ver": f"00000001.{1:016x}.db_g1", "k": "v", "v": "kept"})
-    snapshot = aof(bad).read_bytes()
+    snapshot, stale = aof(bad).read_bytes(), app.kv("GET", "replaced").headers["ETag"]
     put_everywhere(cluster, app, {"replaced": b"new", "lock": b"held"})
     with stopped(bad):
         floor = app.kv("DELETE", "collected").json["version"]
@@ -46,6 +46,7 @@ def test_old_and_altered_data_is_not_served_and_is_corrected_and_reported(cluste
         assert [app.kv("GET", key).body for key in ("altered", "replaced")] == [b"balance=1000", b"new"]
         assert app.kv("GET", "collected").status == 404
         assert app.kv("PUT", "lock", b"mine", headers={"If-None-Match": "*"}).status == 412
+        assert app.kv("PUT", "replaced", b"mine", headers={"If-Match": stale}).status == 412
     cluster.run("replicate", "ap", "db_g2")
     wait_for("it is verified", lambda: is_trusted(bad))
     assert [contents(node) for node in cluster.nodes.values()] == [expected] * 3
@@ -113,12 +114,10 @@ def test_a_damaged_region_epoch_in_a_guard_does_not_close_the_region(cluster: Cl
 
 @pytest.mark.long
 def test_a_rolling_restart_fails_no_request_of_this_release_or_the_last(regions: Regions, tmp_path: Path) -> None:
-    archive = subprocess.check_output(["git", "archive", "f1c6e9dd", "app/src"], cwd=SRC.parents[1])
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
     west = regions.west
     fill(west, 3000)
     new = west.run("serve", "cp", **PATIENT)
-    old = west.run("serve", "cp", launch=USUAL, PYTHONPATH=str(tmp_path / "app/src"), **PATIENT)
+    old = west.run("serve", "cp", **last_release(tmp_path), **PATIENT)
     replicators = [west.run("replicate", "ap", name) for name in west.nodes]
     with load(new) as seen_new, load(old) as seen_old:
         for node in [*west.nodes.values()] * 3:

@@ -12,6 +12,7 @@ from random import Random
 import pytest
 from cluster import wait_for
 from conditional_clients import Lock, Mix, SharedCounter, ask
+from releases import last_release
 from test_linearizability import FAULTS, Rig, kill_node, pause_node
 
 #: Delays in seconds: towards the node only, and in both directions.
@@ -81,6 +82,27 @@ def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cl
     print(
         dict(clients.mix.outcomes), clients.counter.increments.total(), "increments", len(clients.lock.held), "grants"
     )
+
+
+@pytest.mark.long
+def test_the_last_release_shares_keys_with_this_one_and_takes_over_after_a_rollback(cluster, proxies, tmp_path):
+    rig = Rig(cluster, proxies, None, DATA_FORMAT="2")
+    old = cluster.run("serve", "cp", DATA_FORMAT="2", **last_release(tmp_path))
+    rig.apps.insert(0, old)
+    clients = Clients(rig)
+
+    def increments(least: int) -> bool:
+        clients.change_lag()
+        return clients.fewest() >= 30 and all(clients.counter.increments[str(app.port)] >= least for app in rig.apps)
+
+    with clients.running():
+        wait_for("every instance has made progress", lambda: increments(10), 180)
+    while rig.apps != [old]:
+        rig.apps.pop().stop()
+    before = clients.counter.increments[str(old.port)]
+    with clients.running():
+        wait_for("the last release goes on alone", lambda: increments(before + 10))
+    assert clients.problems() == [None, None, None]
 
 
 @pytest.mark.long

@@ -151,3 +151,26 @@ def test_each_prepare_in_a_group_gets_its_own_result_even_on_a_full_node(asker: 
         asker.node.config_set("maxmemory", 0)
     assert (full, [outcome.value[3] for outcome in outcomes]) == (Failed("oom", True), [b"promised", b""])
     assert [asker.node.hget(f"cp:{key}", "p") for key in ballots] == [None, BALLOT.encode(), None]
+
+
+def test_a_fast_prepare_is_promised_only_on_its_version_without_an_open_promise(asker: GroupSender) -> None:
+    first, second, between = (f"00000001.{counter:016x}." for counter in (1, 2, 10))
+    value, again = {"t": ABOVE, "k": "v", "v": "x"}, {"t": ABOVE, "k": f"v e=1 l={second},{first}", "v": "x"}
+    cases = {  # the key's fields, the ballot, the expected version, and the promise afterwards
+        "plain": (value, BALLOT, ABOVE, BALLOT),
+        "stored-again": (again | {"p": ABOVE}, BALLOT, second, BALLOT),
+        "earlier-version": (again, BALLOT, first, ""),
+        "tag-is-no-version": (again, BALLOT, ABOVE, ""),
+        "open-promise": (value | {"p": between}, BALLOT, ABOVE, between),
+        "below-the-tag": (value | {"t": BALLOT}, between, BALLOT, ""),
+        "below-the-floor": (value | {"t": first}, second, first, ""),
+        "deleted": (value | {"k": "d"}, BALLOT, ABOVE, ""),
+        "large": (value | {"v": "x" * 300_000}, BALLOT, first, ""),
+        "deferred": (value, BALLOT, ABOVE, BALLOT),
+    }
+    for key, (fields, *_) in cases.items():
+        asker.node.hset(f"cp:if-{key}", mapping=fields)
+    outcomes = asker.ask(scripts.CP_PREPARE_IF, [(asker.ours, f"if-{key}", case[1:3]) for key, case in cases.items()])
+    for (key, (fields, *_, promise)), outcome in zip(cases.items(), outcomes, strict=True):
+        assert [field.decode() for field in outcome.value[1:6]] == [*map(fields.get, "tkv"), promise, FLOOR], key
+        assert (asker.node.hget(f"cp:if-{key}", "p") or b"").decode() == promise, key

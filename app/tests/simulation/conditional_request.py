@@ -10,6 +10,7 @@ from cp_instance import DEADLINE, Instance, Operation
 
 from holdfast.cp.ballot import Ballot, Change, Proposal
 from holdfast.cp.contract import Range, Reply
+from holdfast.cp.fast_ballot import FastBallot
 from holdfast.cp.listing import ListPage
 from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import EMPTY, Decision, Read, Verdict, Write
@@ -44,7 +45,8 @@ class Request(Operation):
             super()._begin()
 
     def _enqueue(self, blocked=None):
-        self.proposer, self.requests = self.instance.queues.setdefault(self.key, (Proposer(), []))
+        empty = Proposer(fast=self.instance.fast_ballots), []
+        self.proposer, self.requests = self.instance.queues.setdefault(self.key, empty)
         self.proposer.queue.append(self.proposal)
         self.requests.append(self)
         if "412 by a read below the store" in self.controls:
@@ -98,6 +100,8 @@ class Request(Operation):
                 made._tags = [made._tag] * len(made._tags)
             if "conditions ignore the ballot's writes" in self.controls:
                 made._after_query = lambda: _checked_against_the_old_value(made)
+        if isinstance(made, FastBallot):
+            _break_fast_ballot(made, self.controls)
         return made
 
     def _deliver(self, inner, node, phase, reply):
@@ -135,6 +139,8 @@ class Request(Operation):
         events, members = self.instance.events, self.proposer.members
         self.proposer.conclude(ended.decision)
         decided = [member for member in members if member.result]
+        if isinstance(ended, FastBallot):
+            events.count(f"fast {'read' if ended.only_read else 'ballot'} {ended.decision.verdict.value}")
         if len(decided) > 1:
             events.count(f"shared {type(ended).__name__.lower()}")
         if isinstance(ended, Ballot) and sum(ended._tag in member.sent for member in members) > 1:
@@ -188,6 +194,32 @@ class Listing(Operation):
 
     def _make(self, names, _epoch):
         return ListPage(names, self.wanted, unsettled(self.voters))
+
+
+def _break_fast_ballot(ballot, controls):
+    end_as_read = ballot._end_as_read
+
+    def broken():
+        if "fast store on one promise" in controls and ballot._promise == ballot._tag:
+            return Ballot._after_query(ballot)
+        if "fast 412 from one node" in controls:
+            ballot.majority = 1
+        if "fast 412 under a promise" in controls:
+            ballot._promise = ""
+        return end_as_read()
+
+    ballot._end_as_read = broken
+    if "fast store on the first reply" in controls:
+        ballot._heard_enough = lambda: True
+    if "fast majority after a promotion" in controls:
+        ballot._unsettled_epoch = 0
+    if "fast ballots ignore expiry" in controls:
+        ballot._kept = lambda: _kept_without_expiry(ballot)
+
+
+def _kept_without_expiry(ballot):
+    with mock.patch.object(ballot, "_clocks", (0,)):
+        return Ballot._kept(ballot)
 
 
 def _kept_by_the_fastest_clock(ballot):

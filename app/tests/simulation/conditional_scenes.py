@@ -11,7 +11,7 @@ from cp_world import REGION
 
 from holdfast.cp.collect import collect
 from holdfast.cp.contract import GuardedRequest, Prepare, Query, Range, Store
-from holdfast.nodes.guard import recorded
+from holdfast.nodes.guard import PROMOTED, recorded
 from holdfast.nodes.links import drive
 from holdfast.repair.heal import heal, readmit
 from holdfast.repair.membership import Goal
@@ -91,6 +91,7 @@ class Scene(ConditionalWorld):
 
 def rejected_on_a_minority_write(scene: Scene) -> None:
     """CASSANDRA-12126: a condition fails because of a write on only one node, and then succeeds on the other two."""
+    scene.instance.fast_ballots = False
     scene.op("w", "012")
     scene.op("w", "012 - 0")
     scene.op("c", "12 01 01")
@@ -211,6 +212,50 @@ def applied_write_is_collected(scene: Scene) -> None:
     scene.deliver(swap, "12")
 
 
+def stale_condition_beside_a_lagging_node(scene: Scene) -> None:
+    """A fast ballot gets the promise of a node that missed the latest write, and so still has the expected version."""
+    scene.op("w", "012")
+    stale = scene.known[KEY]
+    scene.op("w", "12")
+    scene.known[KEY] = stale
+    scene.nodes["n1"].paused_until = scene.events.now + 1
+    scene.op("c", "01")
+    scene.op("r", "12")
+
+
+def current_condition_is_refused_twice(scene: Scene) -> None:
+    """No node promises a fast ballot whose condition holds: n1 lags, and n0 has a write that never completes."""
+    scene.op("w", "012")
+    scene.op("w", "02")
+    scene.op("w", "012 - 0")
+    scene.op("c", "01")
+    scene.op("r", "12")
+
+
+def fast_ballot_meets_an_overruled_write(scene: Scene) -> None:
+    """Every node holds a late write, but has promised a ballot that will store the expected version again."""
+    scene.op("w", "012")
+    late = scene.op("w", "012 - -")
+    scene.op("c", "- 0 -")  # leaves a promise, so that the read needs a ballot
+    read = scene.op("r", "012 012 -")
+    scene.deliver(late, "012", then="-")
+    scene.op("c", "012")
+    scene.deliver(read, "012")
+    scene.op("r", "012")
+
+
+def stale_condition_on_unsettled_replicas(scene: Scene) -> None:
+    """Of the promoted replicas, only n2 has the latest write. The other two promise a fast ballot."""
+    scene.op("w", "012")
+    stale, lagging = scene.known[KEY], scene.nodes["n0"].kept()
+    scene.op("w", "012")
+    for name, node in scene.nodes.items():
+        node.restore(node.kept() if name == "n2" else lagging, replace(node.guard, state=PROMOTED, region_epoch=2))
+    scene.learn_guards()
+    scene.known[KEY] = stale
+    scene.op("c", "01")
+
+
 #: For each negative control: (the scene function that exposes it, the number of nodes).
 SCENES = {
     "412 without a store": (rejected_on_a_minority_write, 3),
@@ -222,6 +267,10 @@ SCENES = {
     "412 by a read below the store": (applied_write_is_collected, 3),
     "leaves a running round": (member_times_out_under_a_ballot, 3),
     "promises not listed": (listed_under_a_ballot, 3),
+    "fast store on the first reply": (stale_condition_beside_a_lagging_node, 3),
+    "fast 412 from one node": (current_condition_is_refused_twice, 3),
+    "fast 412 under a promise": (fast_ballot_meets_an_overruled_write, 3),
+    "fast majority after a promotion": (stale_condition_on_unsettled_replicas, 3),
 }
 
 

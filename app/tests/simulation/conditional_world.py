@@ -1,7 +1,7 @@
 """Seeded histories in data format 2: conditional writes, expiry and listings mixed with plain operations.
 
 Every world here injects CpWorld's faults. Subclasses add contention, membership changes, or a promotion or restore. One
-node's clock may be wrong.
+node's clock may be wrong. In every fourth seed, one instance is of a release without fast ballots.
 """
 
 from __future__ import annotations
@@ -37,6 +37,8 @@ class ConditionalWorld(CpWorld):
         #: For each key, the (version, value) that a client saw most recently.
         self.known: dict[str, tuple[str, str]] = {}
         self.versions: dict[str, str] = {}
+        self.written: dict[str, kinds.Kind] = {}
+        self.instances[-1].fast_ballots = seed % 4 != 3
         self.events.at(30.0, self._sweep)
 
     def run(self) -> Result:
@@ -88,6 +90,9 @@ class ConditionalWorld(CpWorld):
             version = kinds.parse(register.kind).version(register.tag)
             history.append(Op(start, now, "write", request.value, expects, version))
             self._know(request.key, version, request.value)
+            self.written[version] = kinds.parse(register.kind)
+            if (condition := request.change.condition) and condition.version in self.written:
+                self._check_alive(request.key, expects, self.written[condition.version], start)
         elif verdict is Verdict.REJECTED:
             history.append(Op(start, now, "rejected", request.value, expects))
         elif verdict is Verdict.UNKNOWN and request.change is not None:
@@ -99,8 +104,11 @@ class ConditionalWorld(CpWorld):
         version = kind.version(register.tag) if register.value else None
         self.history[key].append(Op(start, self.events.now, "read", register.value, version=version))
         self._know(key, version, register.value)
+        self._check_alive(key, register.value, kind, start)
+
+    def _check_alive(self, key, value, kind, start) -> None:
         if kind.expired(CLOCK_AT_START + int(start) + min(0, self.wrong_clock)):
-            self.result.problem = f"{key}: {register.value} was read after it had expired by every clock"
+            self.result.problem = f"{key}: {value} was read or matched after it had expired by every clock"
 
     def _know(self, key, version, value) -> None:
         if value:
@@ -237,17 +245,19 @@ WORLDS = {
 }
 #: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
-    "writes ignore promises": ("conditional", 15, 500),
-    "reads ignore promises": ("conditional", 22, 1000),
-    "retries ignore the lineage": ("conditional", 2, 200),
+    "writes ignore promises": ("conditional", 2, 500),
+    "reads ignore promises": ("conditional", 2, 1000),
+    "retries ignore the lineage": ("conditional", 18, 200),
     "expiry without a tombstone": ("conditional", 40, 1000),
     "expiry by the fastest clock": ("conditional", 143, 1000),
-    "joins a running read": ("conditional-hot", 0, 1000),
-    "joins a running ballot": ("conditional-hot", 0, 1000),
+    "fast store on one promise": ("conditional", 273, 2500),
+    "fast ballots ignore expiry": ("conditional", 3, 1000),
+    "joins a running read": ("conditional-hot", 30, 1000),
+    "joins a running ballot": ("conditional-hot", 53, 1000),
     "one version for a whole ballot": ("conditional-hot", 0, 200),
     "conditions ignore the ballot's writes": ("conditional-hot", 0, 200),
     "majority ballots after a promotion": ("conditional-promoted", 226, 2500),
-    "sent again in a new region epoch": ("conditional-promoted", 231, 1000),
+    "sent again in a new region epoch": ("conditional-promoted", 22, 1000),
 }
 
 

@@ -33,6 +33,9 @@ class OneNodeRead(Read):
 
 
 class Instance:
+    #: False for an earlier release, which reads before every ballot.
+    fast_ballots = True
+
     def __init__(
         self,
         name: str,

@@ -27,13 +27,13 @@ from holdfast.repair.plan import NodeState
 DAMAGE = ("reverted", "tail lost", "value flipped", "key flipped", "tag flipped", "floor flipped", "guard flipped")
 #: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
-    "restarted nodes are trusted": ("disk", 1, 200),
+    "restarted nodes are trusted": ("disk", 0, 200),
     "only polls notice a restart": ("disk", 79, 1000),
     "the highest tag wins": ("disk", 1, 500),
-    "only tags are compared": ("disk", 20, 1000),
-    "missing keys not copied": ("disk", 2, 2000),
-    "own floor kept": ("disk", 2, 500),
-    "own promises kept": ("disk", 0, 1000),
+    "only tags are compared": ("disk", 9, 1000),
+    "missing keys not copied": ("disk", 5, 2000),
+    "own floor kept": ("disk", 0, 500),
+    "own promises kept": ("disk", 31, 1000),
     "verified without raising the epoch": ("disk", 24, 3000),
 }
 

@@ -26,7 +26,7 @@ from holdfast.cp.contract import (
     Store,
 )
 from holdfast.cp.registers import EMPTY
-from holdfast.kinds import parse
+from holdfast.kinds import is_value, parse
 from holdfast.nodes.guard import RECOVERING, Guard
 from holdfast.repair.plan import (
     Compare,
@@ -247,6 +247,11 @@ class SimNode:
             if promise > held.tag or parse(held.kind).expires_ms:
                 return Reply(held, promise, clock_ms=self.clock())
             return Reply(held)
+        if isinstance(ask.request, Prepare) and ask.request.version:
+            matches = is_value(held.kind) and parse(held.kind).version(held.tag) == ask.request.version
+            if matches and promise <= held.tag and ask.request.tag > top:
+                self._promise(ask.key, ask.request.tag)
+            return Reply(held, self.promises.get(ask.key, ""), floor, self.clock())
         if isinstance(ask.request, Prepare):
             if ask.request.tag > top:
                 self._promise(ask.key, ask.request.tag)

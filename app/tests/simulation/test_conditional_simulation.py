@@ -16,6 +16,7 @@ SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
 EVERYWHERE = (
     *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
     *("plain write blocked", "read blocked", "expired value met", "listing"),
+    *("fast ballot success", "fast read success", "fast read blocked"),
 )
 PER_WORLD = {
     "conditional": ("collection", "promises copied"),

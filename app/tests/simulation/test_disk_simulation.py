@@ -18,6 +18,6 @@ def test_every_history_is_linearizable_and_every_node_votes_again(world: str) ->
     total = run_seeds(partial(run, world), SEEDS)
     assert not total.problems, explain(world, total)
     assert total.quiet < total.busy * 2, "too many seeds had too few operations or faults"
-    for what in ("verified", "caught up", "collection", *EXPECTED[world]):
+    for what in ("verified", "caught up", "collection", "fast ballot success", *EXPECTED[world]):
         assert (total.seen + total.faults)[what] > total.busy / 25, what
     print(total, dict(total.seen))

@@ -1,5 +1,6 @@
 """The real service on a contended key, in simulated time: progress, deadlines, and isolation within a queue."""
 
+from contextlib import suppress
 from functools import partial
 
 import pytest
@@ -7,14 +8,16 @@ from hot_key_world import KEY, HotKeyWorld, counter, lock, overwrite
 
 from holdfast.cp import proposer, queues
 from holdfast.cp.contract import Condition, NotDone, Register, Store
-from holdfast.errors import NoQuorum, NoRoom, OutcomeUnknown
+from holdfast.errors import NoQuorum, NoRoom, OutcomeUnknown, PreconditionFailed
 from holdfast.versions import Tag
 
-PRESENT = Condition(True)
+OLD = str(Tag(1, 1, "0" * 28))
+PRESENT, UNCHANGED = Condition(True), Condition(True, OLD)
 REQUESTS = {
     "read": lambda cp: cp.read(KEY).value == b"old",
     "write": lambda cp: bool(cp.write(KEY, b"new")),
     "conditional write": lambda cp: bool(cp.write(KEY, b"new", condition=PRESENT)),
+    "compare-and-set": lambda cp: bool(cp.write(KEY, b"new", condition=UNCHANGED)),
     "conditional delete": lambda cp: bool(cp.delete(KEY, PRESENT)),
     "listing": lambda cp: [item.key for item in cp.list("", "", 1, False).items] == [KEY],
 }
@@ -65,7 +68,7 @@ def test_concurrent_writes_whose_conditions_hold_share_ballots():
 def world_with_a_key(round_trip=0.03, dead_proposer=False):
     world = HotKeyWorld(round_trip)
     for node in world.nodes.values():
-        node.registers[KEY] = Register(str(Tag(1, 1, "0" * 28)), "v", b"old")
+        node.registers[KEY] = Register(OLD, "v", b"old")
         if dead_proposer:
             node.promises[KEY] = str(Tag(1, 2**50, "0" * 28))  # future-dated, so the promise never looks stale
     return world, world.workers[0]
@@ -77,6 +80,61 @@ def test_the_next_request_closes_a_dead_proposers_promise_within_the_default_tim
     world, cp = world_with_a_key(round_trip, dead_proposer=True)
     world.random.random = lambda: 0.999  # always choose the longest backoff
     assert world.run(partial(REQUESTS[request_name], cp)) == [True]
+
+
+def round_trips(world, request):
+    """Run ``request``, and return whether its condition held and how many round trips it took."""
+
+    def timed():
+        started, held = world.events.now, False
+        with suppress(PreconditionFailed):
+            held = bool(request())
+        return held, round((world.events.now - started) / world.round_trip)
+
+    return world.run(timed)[0]
+
+
+def test_a_compare_and_set_takes_two_round_trips_and_one_if_it_fails():
+    world, cp = world_with_a_key()
+    assert [round_trips(world, partial(REQUESTS["compare-and-set"], cp)) for _ in range(2)] == [(True, 2), (False, 1)]
+
+
+@pytest.mark.parametrize(("later", "remembered", "expected"), [(0, 1, 3), (queues.CONTENDED_SEC, 1, 2), (0, 0, 2)])
+def test_a_worker_reads_first_while_it_remembers_a_conflict(later, remembered, expected, monkeypatch):
+    monkeypatch.setattr(queues, "CONTENDED_KEYS", remembered)
+    world, cp = world_with_a_key(dead_proposer=True)
+
+    def client():
+        version = cp.write(KEY, b"new", condition=UNCHANGED).version
+        world.sleep(later)
+        started = world.events.now
+        cp.write(KEY, b"newer", condition=Condition(True, version))
+        return round((world.events.now - started) / world.round_trip)
+
+    assert world.run(client) == [expected]
+
+
+def test_a_stale_condition_closes_the_promise_of_its_zones_lagging_node():
+    world, cp = world_with_a_key()
+    for name in "bc":
+        world.nodes[name].registers[KEY] = Register(str(Tag(1, 1, "1" * 28)), "v", b"newer")
+    assert round_trips(world, partial(REQUESTS["compare-and-set"], cp)) == (False, 3)
+    assert round_trips(world, partial(cp.read, KEY)) == (True, 1)
+
+
+@pytest.mark.parametrize("version", [Tag(1, 2**60, "0" * 28), Tag(1, 2**64 - 1, "f" * 28), Tag(9, 1, "0" * 28), "x"])
+def test_an_invented_version_is_rejected_and_inflates_no_tag(version):
+    world, cp = world_with_a_key()
+    invented, queued = world.run(*(partial(cp.write, KEY, b"", None, Condition(True, str(v))) for v in (version, OLD)))
+    assert isinstance(invented, PreconditionFailed)
+    assert Tag.parse(queued.version).counter < 1000
+
+
+def test_a_compare_and_set_outvotes_and_reports_a_node_with_an_altered_expiry():
+    world, cp = world_with_a_key()
+    world.nodes["a"].registers[KEY], reported = Register(OLD, "v e=1", b"old"), []
+    cp._nodes.report_damage = reported.append
+    assert (world.run(partial(REQUESTS["compare-and-set"], cp)), reported) == ([True], ["a"])
 
 
 def test_one_ballot_decides_the_queue_in_order():

@@ -51,9 +51,13 @@ class Prepare:
 
     The reply's ``promise`` is the largest of those three before this request. The reply also carries the register, the
     floor and the node's clock.
+
+    With ``version``, the register must also be a value with that version and no open promise (one above its tag). The
+    reply's ``promise`` is then the one held after this request.
     """
 
     tag: str
+    version: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,7 @@
 """One worker's queue of requests for one key, and the rounds that decide them. Pure: no I/O, no clock.
 
 Ballots on one key pre-empt each other, so a worker runs one round at a time, for all requests that are waiting. A round
-is a read or a ballot (cp/ballot.py).
+is a read or a ballot (cp/ballot.py). The first round of a queue may be both at once (cp/fast_ballot.py).
 
 Invariant: a round's members (its requests) are fixed before it sends anything. The round therefore lies within the
 lifetime of each member, and all of them can be linearized at that round. A request that joined a running round could
@@ -20,6 +20,8 @@ from dataclasses import replace
 
 from ..versions import NO_TAG, epoch_of, next_tag, sealed
 from .ballot import Ballot, Proposal
+from .damage import is_possible
+from .fast_ballot import FastBallot
 from .registers import EMPTY, Decision, Operation, Read, Verdict
 
 #: How many rereads a blocked worker makes, at least, before it starts its own ballot. REREADS applies if one promise
@@ -40,15 +42,20 @@ class Proposer:
 
     ``patience``: the minimum seconds to wait before pre-empting another worker's ballot, doubled if successive ballots
     block this worker. Counting rereads is not enough, because reads do not show how long a ballot's fsyncs take.
+    ``fast``: whether the first round may be a fast ballot.
     """
 
-    def __init__(self, patience: float = 0.0) -> None:
-        self._patience = patience
+    def __init__(self, patience: float = 0.0, fast: bool = True) -> None:
+        self._patience, self._fast = patience, fast
+        #: Whether a promise has blocked any round.
+        self.contended = False
         self.queue: list[Proposal] = []
         #: The requests in the running round. They must not give up, because their values may be sent at any time.
         self.members: list[Proposal] = []
         #: The largest tag or promise seen.
         self._top = NO_TAG
+        #: The fast ballot's tag. It derives from the client's input, so it enters ``_top`` only if a node reports it.
+        self._fast_tag = NO_TAG
         self._last, self._epoch = _QUEUED, 0
         self._reading = True
         self._ballot: Ballot | None = None
@@ -86,6 +93,11 @@ class Proposer:
         promise, first.promise = first.promise, NO_TAG
         if promise:
             self._top, self._reading = max(self._top, promise), False
+        version, self._fast = self._expected_version(epoch), False
+        if version:
+            self._fast_tag, self._reading = next_tag(version, epoch, writer(), clock_ms), False
+            self._ballot = FastBallot(nodes, self._fast_tag, first, unsettled_epoch, version)
+            return self._ballot
         if self._reading:
             return Read(nodes, unsettled_epoch=unsettled_epoch)
         expected = promise if first.seal else NO_TAG
@@ -95,6 +107,14 @@ class Proposer:
         self._top = max(self._top, tags[-1])
         self._ballot = Ballot(nodes, tags, self.members, unsettled_epoch, expected)
         return self._ballot
+
+    def _expected_version(self, epoch: int) -> str:
+        """Return the version for a fast ballot, or NO_TAG if the request names no valid one or the key is contended."""
+        change = self.members[0].change
+        if not self._fast or len(self.members) > 1 or change is None or change.condition is None:
+            return NO_TAG
+        version = change.condition.version or NO_TAG
+        return version if is_possible(version, epoch) else NO_TAG
 
     def _above(self, epoch: int) -> str:
         """Return the tag that the next ballot must exceed.
@@ -111,9 +131,12 @@ class Proposer:
 
         Also called before the first round, with the decision of the plain read or write that was BLOCKED.
         """
-        members, self.members = self.members, []
+        members, self.members, self._fast = self.members, [], False
+        if isinstance(self._ballot, FastBallot) and self._ballot.only_read:
+            self._ballot = None
         self._top = max(self._top, decision.register.tag, decision.promise)
         if decision.promise:
+            self.contended = True
             self._stalls = self._stalls + 1 if self._reading and decision.promise <= self._last.promise else 1
             self._conflicts = self._conflicts + 1 if self._reading else 1
             self._stalled_at = now if self._stalls == 1 else self._stalled_at
@@ -124,7 +147,7 @@ class Proposer:
         if decision.verdict is Verdict.BLOCKED:
             abandoned = self._stalls > REREADS and now - self._stalled_at >= self._patience
             starved = self._conflicts > REREADS_IN_ALL and now - self._blocked_at >= 2 * self._patience
-            self._reading = bool(decision.promise) and not (abandoned or starved)
+            self._reading = decision.promise not in (NO_TAG, self._fast_tag) and not (abandoned or starved)
         elif decision.verdict is Verdict.SUCCESS:
             ballot = self._ballot
             for member in members:

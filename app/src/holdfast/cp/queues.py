@@ -19,6 +19,9 @@ from .registers import Decision
 LEAST_ROUND_SEC = 0.002
 #: How long another worker's ballot may take before it is pre-empted, unless the timeout is too short for that.
 PATIENCE_SEC = 0.15
+#: A key gets no fast ballots for this long after a conflict, because competing ones split the nodes' promises and hold
+#: up reads and plain writes. A worker remembers the latest CONTENDED_KEYS such keys.
+CONTENDED_SEC, CONTENDED_KEYS = 5.0, 256
 #: Runs the proposer's open round, and returns by the given deadline.
 RunRound = Callable[[Proposer, float], Decision]
 
@@ -36,7 +39,7 @@ class _Key:
 
 
 class KeyQueues:
-    """A queue of proposals for each key. Thread-safe. A key uses memory only while it has requests.
+    """A queue of proposals for each key. Thread-safe. A queue uses memory only while it has requests.
 
     A request gives up ``closing_sec`` before its deadline, unless it is in a running round.
     """
@@ -44,6 +47,7 @@ class KeyQueues:
     def __init__(self, closing_sec: float) -> None:
         self._closing_sec = closing_sec
         self._keys: dict[str, _Key] = {}
+        self._contended_until: dict[str, float] = {}
         self._lock = BriefLock()
 
     def decide(
@@ -55,7 +59,8 @@ class KeyQueues:
         """
         with self._lock:
             if (state := self._keys.get(key)) is None:
-                state = self._keys[key] = _Key(took, Proposer(min(PATIENCE_SEC, self._closing_sec)))
+                fast = self._contended_until.get(key, 0.0) <= time.monotonic()
+                state = self._keys[key] = _Key(took, Proposer(min(PATIENCE_SEC, self._closing_sec), fast))
                 if blocked:
                     state.proposer.conclude(blocked, time.monotonic())
             waiting = state.proposer.queue
@@ -77,6 +82,14 @@ class KeyQueues:
                     state.wake(waiting[0])
                 else:
                     del self._keys[key]
+                    if state.proposer.contended:
+                        self._note_conflict(key)
+
+    def _note_conflict(self, key: str) -> None:
+        self._contended_until.pop(key, None)  # keeps the oldest conflict first
+        self._contended_until[key] = time.monotonic() + CONTENDED_SEC
+        if len(self._contended_until) > CONTENDED_KEYS:
+            del self._contended_until[next(iter(self._contended_until))]
 
     def _time_left(self, state: _Key, proposal: Proposal) -> float:
         return state.deadlines[proposal] - self._closing_sec - time.monotonic()

@@ -49,6 +49,8 @@ class RedisRegisters:
         key, size = scripts.cp_key(receiver.key), len(receiver.key)
         if isinstance(request, Query):
             script, args, parse = scripts.CP_QUERY, (query_word(request),), queried
+        elif isinstance(request, Prepare) and request.version:
+            script, args, parse = scripts.CP_PREPARE_IF, (request.tag, request.version), _prepared
         elif isinstance(request, Prepare):
             script, args, parse = scripts.CP_PREPARE, (request.tag,), _prepared
         else:

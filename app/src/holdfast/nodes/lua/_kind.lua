@@ -18,3 +18,8 @@ local function expired(kind, now)
   local deadline = expires_ms(kind)
   return deadline ~= nil and deadline <= now
 end
+
+-- The client-visible version of a CP value that is stored under `tag`.
+local function value_version(kind, tag)
+  return string.match(kind, ' l=([^,]+)') or tag
+end
