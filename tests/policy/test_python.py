@@ -21,7 +21,7 @@ cli
 __main__
 """
 PURE = {"cp.registers", "cp.ballot", "cp.listing", "ap.positions", "versions", "kinds", "nodes.breaker", "nodes.guard", "keys"}
-PURE |= {"cp.damage", "nodes.trust"}
+PURE |= {"cp.damage", "cp.fast_ballot", "nodes.trust"}
 PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # the algorithms' input and output types
 IMPURE = set("asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib uuid".split())
 FLASK = {"server.api", "server.fast_path", "server.worker"}
