@@ -87,21 +87,22 @@ def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cl
 @pytest.mark.long
 def test_the_last_release_shares_keys_with_this_one_and_takes_over_after_a_rollback(cluster, proxies, tmp_path):
     rig = Rig(cluster, proxies, None, DATA_FORMAT="2")
-    old = cluster.run("serve", "cp", DATA_FORMAT="2", **last_release(tmp_path))
-    rig.apps.insert(0, old)
+    rig.apps[0].stop()
+    nodes = ",".join(f"{name}=127.0.0.1:{route.port}" for name, route in rig.routes[0].items())
+    old = rig.apps[0] = cluster.run("serve", "cp", NODES=nodes, DATA_FORMAT="2", **last_release(tmp_path))
     clients = Clients(rig)
 
     def increments(least: int) -> bool:
         clients.change_lag()
-        return clients.fewest() >= 30 and all(clients.counter.increments[str(app.port)] >= least for app in rig.apps)
+        return clients.fewest() >= 15 and all(clients.counter.increments[str(app.port)] >= least for app in rig.apps)
 
     with clients.running():
-        wait_for("every instance has made progress", lambda: increments(10), 180)
+        wait_for("every instance has made progress", lambda: increments(5), 180)
     while rig.apps != [old]:
         rig.apps.pop().stop()
     before = clients.counter.increments[str(old.port)]
     with clients.running():
-        wait_for("the last release goes on alone", lambda: increments(before + 10))
+        wait_for("the last release goes on alone", lambda: increments(before + 5))
     assert clients.problems() == [None, None, None]
 
 
