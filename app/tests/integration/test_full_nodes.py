@@ -54,6 +54,19 @@ def test_a_full_store_refuses_writes_until_clients_delete_keys(cluster: Cluster,
     wait_for("writes are taken again", lambda: app.write("after", VALUE).status == 200)
 
 
+def test_an_unevenly_full_store_refuses_only_the_values_that_do_not_fit_and_stores_them_nowhere(
+    cluster: Cluster,
+) -> None:
+    limit(cluster, ZONES[:2], 950_000)
+    app = cluster.run("serve", "cp", **PATIENT)
+    refused = app.write("large", "x" * 1_000_000)
+    assert (refused.status, refused.json["reason"], refused.headers["Retry-After"]) == (503, "store_full", "1")
+    assert held(cluster, "cp") == 0
+    assert app.write("small", "v").status == 200
+    limit(cluster, ZONES[:1], 20_000_000)
+    wait_for("a quorum has room", lambda: app.write("large", "x" * 1_000_000).status == 200, pause=0.2)
+
+
 def test_a_key_that_two_full_nodes_missed_can_be_read_and_deleted(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", **PATIENT)
     for key in ("read", "deleted"):

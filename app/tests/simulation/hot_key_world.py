@@ -57,7 +57,7 @@ class HotKeyWorld:
         self.nodes = {n: SimNode(n, Guard(MEMBER, "east", n, 1, 1, ""), self.events, frozenset()) for n in NAMES}
         for name, node in self.nodes.items():
             book.learn(name, node.guard)
-        pool = partial(SimpleNamespace, guards=book, full=(), answering=lambda _name: True, short_of_memory=list)
+        pool = partial(SimpleNamespace, guards=book, nearly_full=(), answering=lambda _name: True, short_of_memory=list)
         with mock.patch.object(service.secrets, "token_hex", lambda size: self.random.randbytes(size).hex()):
             self.workers = [service.CpService(pool(zone=NAMES[n % 3]), timeout_sec=1.0) for n in range(workers)]
         self.counts, self.read_seconds = Counter(), []

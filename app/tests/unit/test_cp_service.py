@@ -23,7 +23,7 @@ NAMES = ("a", "b", "c")
 class Nodes:
     """Node a is down. The epoch rises on c during the store, and on b only after ``polls`` guard refreshes."""
 
-    names, full = NAMES, ()
+    names, nearly_full = NAMES, ()
 
     def __init__(self, polls: int) -> None:
         self.guards, self.left = GuardBook("east", NAMES), polls

@@ -80,7 +80,7 @@ class CpService:
         refuses the memory for reading the old value.
         """
         # Refuse before storing anything: a value on only a minority would make the outcome unknown.
-        if self._nodes.full and self.lacks_room(self._nodes.full):
+        if self._nodes.nearly_full and (full := self._nodes.too_full_for(len(value))) and self.lacks_room(full):
             raise NoQuorum(f"nothing was written; {STORE_FULL_MESSAGE}").because(STORE_FULL)
         return self._write(key, value, ttl_ms, condition, admit)
 

@@ -29,6 +29,8 @@ from .trust import Trust
 BUSY_SEC = 0.1
 #: How long a node is reported as full after it rejects a write for lack of memory.
 REFUSED_SEC = 3.0
+#: A write needs this much free memory on a node, plus twice its value, because Redis counts its buffers as used.
+HEADROOM_BYTES = 65536
 #: The errors with which a replica rejects scripts, when its replication link is up or down.
 _REPLICA = ("readonly", "masterdown")
 
@@ -56,6 +58,10 @@ def interpret(outcome: Answer | Failed) -> Result:
     if head == b"LATE":
         return Failed("late", True)
     return outcome
+
+
+def _memory_to_store(size: int) -> int:
+    return HEADROOM_BYTES + 2 * size
 
 
 class Nodes:
@@ -97,6 +103,8 @@ class Nodes:
         self._silent: set[str] = set()
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
+        #: The free bytes of the nodes that may be too full for the largest value.
+        self.nearly_full: dict[str, int] = {}
         #: The nodes on which, at the last check, workers had reported having no witness lease (region/detection.py).
         self.no_lease: set[str] = set()
         #: At the last check: the nodes with damage, and the Unix time at which each node was verified or compared.
@@ -221,6 +229,7 @@ class Nodes:
         self.breakers[node].record(healthy, time.monotonic(), reason, calls)
         if reason == "oom":
             self._refused[node] = time.monotonic()
+            self.nearly_full[node] = 0  # until the next poll
         elif reason == "unverified":
             self._note_trust(node, True, -math.inf)
         elif reason in _REPLICA:
@@ -321,6 +330,18 @@ class Nodes:
         since = time.monotonic() - REFUSED_SEC
         return [name for name in self.names if name in self.full or self._refused[name] > since]
 
+    def too_full_for(self, size: int) -> list[str]:
+        """The nodes that would probably refuse a value of ``size`` bytes. They count as having refused a write."""
+        full = [name for name in self.names if self.nearly_full.get(name, math.inf) < _memory_to_store(size)]
+        self._refused.update(dict.fromkeys(full, time.monotonic()))
+        return full
+
+    def _note_free_memory(self, node: str, free: int) -> None:
+        if 0 <= free < _memory_to_store(self._settings.max_value_bytes):
+            self.nearly_full[node] = free
+        else:
+            self.nearly_full.pop(node, None)
+
     def guard_state(self, node: str) -> str:
         """Return the node's guard state in one word.
 
@@ -394,6 +415,7 @@ class Nodes:
                         self.on_switch_off(sent)
                     self._record_membership(name)
                     (self.full.add if outcome.value[10] else self.full.discard)(name)
+                    self._note_free_memory(name, outcome.value[16])
                     (self.no_lease.add if outcome.value[12] else self.no_lease.discard)(name)
                 record(True, done, None)
             self._review_trust()

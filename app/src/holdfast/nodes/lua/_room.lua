@@ -4,7 +4,8 @@
 -- include _kind
 local VALUE_RESERVE, TOMBSTONE_RESERVE = 0.05, 0.10
 
-local used_memory, max_memory
+-- Set by has_room. free_memory is the room that Redis's own OOM check sees, or -1 without a limit.
+local used_memory, max_memory, free_memory
 
 -- Whether memory use is within maxmemory plus the fraction `reserve`. Like Redis, this measures once per script call.
 -- It subtracts this request's arguments and query buffer, or a large batch would always be rejected for its own size.
@@ -13,6 +14,7 @@ local function has_room(reserve)
     local info = redis.call('INFO', 'memory')
     local function field(name) return tonumber(string.match(info, '\n' .. name .. ':(%d+)')) end
     used_memory, max_memory = field('used_memory') - field('mem_not_counted_for_evict'), field('maxmemory')
+    free_memory = max_memory > 0 and math.max(0, max_memory - used_memory) or -1
     if max_memory > 0 and used_memory > max_memory then
       for i = 1, #ARGV do used_memory = used_memory - 2 * #ARGV[i] end
       -- Since Redis 7.4, used_memory includes Lua's heap, which holds two more copies of the arguments.
