@@ -19,11 +19,10 @@ OFFERED = 64 * MIB
 #: Runs the server without its limit on reading rejected bodies, for the negative control.
 _BOUNDLESS = """
 import os
-from gunicorn.http.parser import Parser
 from holdfast import settings
-from holdfast.server import worker
-bounded = Parser.finish_body
-Parser.finish_body = lambda parser, *_bounds: bounded(parser)
+from holdfast.server import bodies, worker
+bounded, bodies.DISCARD_SEC = bodies.discard, None
+bodies.discard = lambda body, _most: bounded(body, float("inf"))
 worker.run(settings.load(os.environ))
 """
 AUTHORIZED = f"Authorization: Bearer {TOKENS['writer']}\r\n"

@@ -213,6 +213,23 @@ def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
     assert backend("GET").body == large
 
 
+def test_reads_of_a_large_state_wait_for_each_other(backend):
+    large = state(padding=" " * 14 * MIB)  # only one fits the memory budget
+    assert backend("POST", large).status == 200
+    with ThreadPoolExecutor(4) as pool:
+        assert list(pool.map(lambda _: backend("GET").body == large, range(4))) == [True] * 4
+
+
+@pytest.mark.long
+def test_other_requests_are_served_during_a_save(backend):
+    with ThreadPoolExecutor(1) as pool:
+        saved, served = pool.submit(backend, "POST", typical(10_000_000)), 0
+        while not saved.done():
+            served += backend.app.kv("GET", "missing").status == 404
+    assert saved.result().status == 200
+    assert served >= 15
+
+
 def test_a_state_near_the_size_limit_can_be_saved_and_unlocked_but_not_locked_again(backend):
     assert backend("POST", encrypted(750 * KIB)).status == backend("LOCK", lock("a")).status == 200
     assert backend("POST", encrypted(930 * KIB), "?ID=a").status == 200

@@ -13,7 +13,6 @@ import pytest
 
 from holdfast.nodes.command import Answer, Failed, plain_command
 from holdfast.nodes.link import MAX_QUEUE_BYTES, NodeLink
-from holdfast.server.operations import _Busy, _Slots
 from holdfast.settings import Address, RedisAccess
 
 ACCESS = RedisAccess("service", "a" * 32, False, "", "", "")
@@ -83,12 +82,3 @@ def test_queued_large_commands_are_limited_by_size(node: Node) -> None:
         time.sleep(0.01)
     assert ask(link, 30.0, "SET", "k", LARGE) == Answer(b"OK"), "the drained queue must accept large commands"
     link.stop()
-
-
-def test_waiting_for_a_slot_times_out() -> None:
-    slots, started = _Slots(1, 0.05), time.monotonic()
-    with slots, pytest.raises(_Busy), slots:
-        pass
-    assert time.monotonic() - started < 2
-    with slots:
-        pass

@@ -64,7 +64,7 @@ class Connection:
         self.progressed = now = time.monotonic()
         self.until = now + seconds
 
-    def _note_progress(self) -> None:
+    def note_progress(self) -> None:
         self.progressed = now = time.monotonic()
         self.until = max(self.until, now + self._seconds)
 
@@ -86,7 +86,7 @@ class Connection:
         self._received += len(data)
         if self._received >= PROGRESS_BYTES:
             self._received = 0
-            self._note_progress()
+            self.note_progress()
         return data
 
     def sendall(self, data: bytes) -> None:
@@ -100,7 +100,7 @@ class Connection:
                 return
             for start in range(0, len(data), PROGRESS_BYTES):
                 self.socket.sendall(memoryview(data)[start : start + PROGRESS_BYTES])
-                self._note_progress()
+                self.note_progress()
         finally:
             self.waiting = False
 

@@ -6,10 +6,8 @@ rate limit, token and role, key, body, unsupported options, the operation. Error
 
 from __future__ import annotations
 
-import queue
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -21,15 +19,12 @@ from ..errors import (
     DATA_FORMAT,
     DISABLED,
     MODE,
-    OVERLOADED,
     WITHHELD,
     BadKey,
     BadRequest,
     BadValue,
     Fenced,
     Internal,
-    NoQuorum,
-    NoRoom,
     NotFound,
     NotSupported,
     OutcomeUnknown,
@@ -44,8 +39,8 @@ from ..telemetry import logs
 from ..telemetry.logs import LOG
 from ..tfstate.compression import Limits
 from . import auth, kv_syntax, rate_limits, responses, tfstate
-from .budget import SHARE, SMALL_BYTES, Budget, container_limit
-from .connection import Connection
+from .admission import Admission, Claim
+from .budget import SMALL_BYTES
 from .request import Request
 from .responses import Found, Response, default_headers, failed, json_response
 from .routes import KV, READ, TFSTATE, WRITE
@@ -60,74 +55,38 @@ _EVENTS = {"cp": "CP", "ap": "AP"}
 
 
 @dataclass(slots=True, eq=False)
-class _Context:
-    """Per-request state: the audit fields gathered so far, and the bytes that it ``needs`` from the ``work`` budget."""
+class _Context(Claim):
+    """Per-request state, including the audit fields gathered so far."""
 
     token: Token | None = None
     key: str | None = None
     version: str | None = None
     operation: str | None = None
-    needs: int = 0
-    ended: bool = False
     leased: bool = False
     waiter: Waiter | None = None
 
 
-class _Busy(Exception):
-    """No slot became free in time, so the operation was not started."""
-
-
-class _Slots:
-    """A semaphore with a timeout. The ones in ``threading`` are slow under gevent."""
-
-    def __init__(self, count: int, seconds: float) -> None:
-        self._count, self._seconds = count, seconds
-        self._free: queue.SimpleQueue[None] = queue.SimpleQueue()
-        for _ in range(count):
-            self._free.put(None)
-
-    def __enter__(self) -> None:
-        try:
-            self._free.get(timeout=self._seconds)
-        except queue.Empty:
-            raise _Busy from None
-
-    def __exit__(self, *_exc: object) -> None:
-        self._free.put(None)
-
-    @property
-    def held(self) -> int:
-        return self._count - self._free.qsize()
-
-
 class Operations:
-    """Serves data requests. Flask's other routes also use ``tokens`` and ``check``.
-
-    The server releases a connection's share of ``transfers`` once the response has been sent.
-    """
+    """Serves data requests. Flask's other routes also use ``tokens`` and ``check``."""
 
     def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
         settings = runtime.settings
         self.tokens, self.check = auth.Tokens(settings.tokens), rate_limits.Check(settings, runtime.counts)
         self._mode, self._max, self._format = settings.mode, settings.max_value_bytes, settings.data_format
-        self._wait = wait = settings.network_timeout_sec
-        self._slots = _Slots(settings.requests_at_once, wait)
-        share = int((settings.memory_limit_bytes or container_limit()) * SHARE / settings.workers)
-        self.transfers: Budget[Connection] = Budget(share, Connection.cut_if_stalled)
-        self._work: Budget[_Context] = Budget(share)
-        # Copies of a value in memory: one as text, one as bytes, and two for each node that sends or receives it.
-        self._copies = 2 + 2 * (len(settings.nodes) if settings.mode == "cp" else 1)
+        self._wait = settings.network_timeout_sec
+        self.admission = admission = Admission(settings)
+        transfers, work = admission.transfers, admission.work
         runtime.metrics.per_label(
             "budget",
             "app_body_budget_used_ratio",
             "Fraction of this worker's memory budget for large values in use.",
-            lambda: {"transfers": self.transfers.used / max(share, 1), "work": self._work.used / max(share, 1)},
+            lambda: {"transfers": transfers.used / transfers.limit, "work": work.used / work.limit},
         )
         self._output = logs.output()
         self._waiters = Waiters(runtime)
         runtime.metrics.computed(
-            "app_requests_running", "Operations in progress in this worker.", lambda: float(self._slots.held)
+            "app_requests_running", "Operations in progress in this worker.", lambda: float(admission.slots.held)
         )
 
     def answer(self, request: Request) -> Response:
@@ -135,14 +94,11 @@ class Operations:
         started = time.perf_counter()
         if self._output is not None and not self._output.ready(self._wait):
             return self._unaudited(request, started)
-        context = _Context()
+        context = _Context(request.connection)
         try:
             code, response = "success", self._serve(request, context)
         except ServiceError as error:
             code, response = error.code, failed(self._mode, error)
-        except _Busy:
-            busy = (NoQuorum if self._mode == "cp" else Unavailable)("too many concurrent requests; not executed")
-            code, response = busy.code, failed(self._mode, busy.because(OVERLOADED))
         except Exception as problem:
             LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": request.operation}})
             unexpected = Internal("unexpected error; see UNEXPECTED_ERROR in the service log")
@@ -151,9 +107,6 @@ class Operations:
         if context.leased and response.status < 500 and self._runtime.lease_expired():
             lapsed = (Fenced if request.operation in _READS else OutcomeUnknown)(WITHHELD["no_lease"])
             code, response = lapsed.code, failed(self._mode, lapsed)
-        context.ended = True
-        if context.needs:
-            self._work.release(context)
         if (waiter := context.waiter) and waiter.idle_sec is not None:
             response.headers.append(("Preference-Applied", f"wait={waiter.seconds}"))
             started += waiter.idle_sec  # waiting is not latency, and would fire SlowRequests
@@ -176,13 +129,14 @@ class Operations:
             self.check(context.token, request.address, may_use_reserve=reserve)
         operation = request.operation
         token = auth.require(context.token, "read" if operation in _READS else "write")
+        context.token_name = token.name
         if operation == "list":
             query = kv_syntax.listing(request.target)
             context.key = query.prefix
             auth.require_prefix(token, query.prefix)
             self._require_format_2("listing")
             self._require_lease(context)
-            return self._read_within_budget(request, context, partial(self._list, query))
+            return self._fetch(context, request.target, self._list, query)
         key = self._key(request, context)
         auth.require_prefix(token, key)
         self._require_lease(context)
@@ -192,7 +146,7 @@ class Operations:
             if (prefer := request.header("prefer")) and route is KV and self._mode == "cp":
                 return self._long_poll(request, context, key, kv_syntax.wait_seconds(prefer))
             read = self._get if route is KV else self._read
-            return self._read_within_budget(request, context, partial(read, request, key))
+            return self._fetch(context, key, read, request, key)
         value = self._value(request, context)
         if route is KV:
             return self._write_v1(request, context, key, value)
@@ -213,13 +167,12 @@ class Operations:
             auth.require_prefix(auth.require(self.tokens.identify(request.header("authorization")), "read"), key)
             self._require_lease(context)
             try:
-                latest = self._read_within_budget(request, context, partial(self._get, request, key))
+                latest = self._fetch(context, key, self._get, request, key)
             except NotFound as missing:
                 latest = missing
             if latest.status != (404 if etags is None else 304):
                 return True
-            self._work.release(context)
-            self.transfers.release(request.connection)
+            self.admission.transfers.release(request.connection)
             return False
 
         if not read() and seconds and request.header("if-match") is None:
@@ -237,29 +190,21 @@ class Operations:
             fix = "set app_tfstate: true and run `holdfast-deploy site`, or set TFSTATE=on"
             raise NotSupported(f"the state backend is off: an operator must {fix}").because(DISABLED)
         self._require_format_2("the state backend")
-
-        def reserve(size: int) -> None:
-            # A request must not wait for the ``transfers`` budget while it holds part of the ``work`` budget.
-            deadline = time.monotonic() + (0 if context.needs else self._wait)
-            if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, deadline):
-                raise _overloaded()
-
-        admit = partial(self._admit, context)
+        admission, seconds = self.admission, max(self._wait, tfstate.WAIT_SEC)
+        reserve = partial(admission.reserve_transfer, context, seconds=seconds)
+        admit = partial(admission.admit, context)
         state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, admit, authorize)
-        change = None
-        if request.operation != "read":
-            context.operation, change = state.receive()
-            self._require_lease(context)  # check again: the lease may have expired during the upload
+        if request.operation == "read":
+            return tfstate.response(admission.fetch(context, state.read, key, tfstate.response_bytes, seconds))
+        context.operation, change = state.receive()
+        self._require_lease(context)  # check again: the lease may have expired during the upload
 
-        def execute() -> Response:
-            with self._slots:
-                if change is None:
-                    return state.read()
-                context.key = state.key_for(context.operation or request.operation)
-                context.version = state.commit(context.key, change)
-            return json_response(200, {"status": "SUCCESS", "mode": self._mode, "key": context.key}, default_headers())
+        def commit() -> None:
+            context.key = state.key_for(context.operation or request.operation)
+            context.version = state.commit(context.key, change)
 
-        return self._when_room(context, execute)
+        admission.run(context, commit, key, state.compressed_bytes)
+        return json_response(200, {"status": "SUCCESS", "mode": self._mode, "key": context.key}, default_headers())
 
     def _region_closed(self) -> bool:
         """Whether this region is refusing requests, for example because it is fenced or the lease has expired.
@@ -277,40 +222,10 @@ class Operations:
             raise Fenced(WITHHELD[self._runtime.nodes.guards.withheld() or "no_lease"])
         context.leased = True
 
-    def _read_within_budget(self, request: Request, context: _Context, read: Callable[[Admit], Response]) -> Response:
-        """Run ``read`` within the memory budgets.
-
-        A value's size is known only once it has been read. If it does not fit, drop it, wait for memory and read it
-        again.
-        """
-        deadline = time.monotonic() + self._wait
-        for _attempt in range(3):  # each of the two budgets may force one retry
-            try:
-                with self._slots:
-                    response = read(partial(self._admit, context))
-            except NoRoom:
-                pass
-            else:
-                size = len(response.body)
-                if size <= SMALL_BYTES or self.transfers.take(request.connection, size):
-                    return response
-                del response
-                self._work.release(context)
-                if not self.transfers.wait(request.connection, size, deadline):
-                    break
-            if not self._work.wait(context, context.needs, deadline):
-                break
-        raise _overloaded()
-
-    def _admit(self, context: _Context, size: int) -> bool:
-        """Reserve memory in the ``work`` budget for a value of ``size`` bytes, and return whether it fits.
-
-        The connection to a node calls this, possibly after the request has ended.
-        """
-        if size <= SMALL_BYTES:
-            return True
-        context.needs = max(context.needs, size * self._copies)
-        return not context.ended and self._work.take(context, context.needs)
+    def _fetch(self, context: _Context, name: str, read: Callable[..., Response], *arguments: object) -> Response:
+        """Call ``read(*arguments, admit)`` when it is the request's turn. ``name`` identifies what it reads."""
+        operation = partial(read, *arguments, partial(self.admission.admit, context))
+        return self.admission.fetch(context, operation, name, _body_bytes, self._wait)
 
     def _read(self, request: Request, key: str, admit: Admit) -> Response:
         return responses.as_json(self._mode, key, self._find(request, key, admit))
@@ -359,20 +274,7 @@ class Operations:
             raise NotSupported(reason).because(MODE)
         condition = kv_syntax.condition(header("if-match"), header("if-none-match"))
         self._require_format_2("a conditional write")
-        return self._when_room(context, partial(self._write, request, context, key, value, ttl_ms, condition))
-
-    def _when_room(self, context: _Context, execute: Callable[[], Response]) -> Response:
-        """Run ``execute``, and if it raises NoRoom, wait for memory and retry.
-
-        ``execute`` must not have written anything when it raises NoRoom.
-        """
-        deadline = time.monotonic() + self._wait
-        for _attempt in range(2):
-            with suppress(NoRoom):
-                return execute()
-            if not self._work.wait(context, context.needs, deadline):
-                break
-        raise _overloaded()
+        return self._write(request, context, key, value, ttl_ms, condition)
 
     def _write(
         self,
@@ -386,17 +288,18 @@ class Operations:
         """Write ``value`` in the instance's mode, or delete the key if ``value`` is None."""
         cp, headers = self._runtime.cp, default_headers()
         done: CpAnswer | ApWritten
-        with self._slots:
-            if cp is not None:
-                admit = None if condition is None else partial(self._admit, context)
-                if value is None:
-                    done = cp.delete(key, condition, admit)
-                else:
-                    done = cp.write(key, value, ttl_ms, condition, admit)
+        admission, size = self.admission, len(value) if value else 0
+        if cp is not None:
+            reads, admit = (None, None) if condition is None else (key, partial(admission.admit, context))
+            if value is None:
+                done = admission.run(context, partial(cp.delete, key, condition, admit), reads)
             else:
-                session = request.header("x-session-token"), request.header("cookie")
-                done, more = self._runtime.http_sessions().write(key, value, *session, ttl_ms)
-                headers += more
+                done = admission.run(context, partial(cp.write, key, value, ttl_ms, condition, admit), reads, size)
+        else:
+            session = request.header("x-session-token"), request.header("cookie")
+            write = partial(self._runtime.http_sessions().write, key, value, *session, ttl_ms)
+            done, more = admission.run(context, write, None, size)
+            headers += more
         context.version = done.version
         body: dict[str, Any] = {
             "status": "SUCCESS",
@@ -429,15 +332,11 @@ class Operations:
 
     def _value(self, request: Request, context: _Context) -> bytes | None:
         """Return the value to write, from the body or the path. Return None for a delete."""
-        body = self._body(request)
+        body = self._body(request, context)
         if request.operation == "delete":
             if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
                 raise BadRequest("nothing was deleted: a delete takes no body")
             return None
-        if len(body) > SMALL_BYTES:
-            context.needs = len(body) * self._copies
-            if not self._work.wait(context, context.needs, time.monotonic() + self._wait):
-                raise _overloaded()
         if request.route is KV:
             return body
         if len(request.segments) == 1:
@@ -448,15 +347,15 @@ class Operations:
             raise BadValue("both the path and the body contain a value: send only one")
         return decode_path_value(request.segments[1], self._max).encode()
 
-    def _body(self, request: Request) -> bytes:
+    def _body(self, request: Request, context: _Context) -> bytes:
         """The whole body. A body that was cut off on its way is refused, never stored."""
         if request.length is not None and request.length > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
         # A chunked body's size is unknown. Once it exceeds SMALL_BYTES, reserve memory for the largest allowed value.
         body = request.receive(min(SMALL_BYTES, self._max) + 1) if request.length is None else b""
         size = request.length if request.length is not None else self._max if len(body) > SMALL_BYTES else 0
-        if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, time.monotonic() + self._wait):
-            raise _overloaded()
+        if size > SMALL_BYTES:
+            self.admission.reserve_transfer(context, size, self._wait)
         if size:
             body += request.receive(self._max + 1 - len(body))
         if len(body) > self._max:
@@ -491,5 +390,5 @@ class Operations:
         )
 
 
-def _overloaded() -> ServiceError:
-    return Unavailable("too many large values are in transit at once; nothing was written").because(OVERLOADED)
+def _body_bytes(response: Response) -> int:
+    return len(response.body)

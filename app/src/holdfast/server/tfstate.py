@@ -41,6 +41,9 @@ from .unsupported import refuse_headers
 
 NO_STATE = ("Holdfast-State", "none")
 ATTEMPTS = 3
+#: How long a state may wait for memory. Only two large ones fit at once, and each takes up to a second of CPU. With the
+#: work that follows, this must stay below the edge's edge_server_timeout_seconds.
+WAIT_SEC = 8.0
 #: The values of update_method. A run first uses it after changing resources, which is too late to refuse it.
 SAVING = ("POST", "PUT", "PATCH")
 
@@ -72,11 +75,29 @@ def _unlock_if_holder(lock: Lock, record: Record) -> Record:
     return record.unlocked()
 
 
+def response_bytes(record: Record) -> int:
+    """The memory that ``response`` needs."""
+    return len(record.compressed) + record.size + min(record.size, DECODER_BYTES)
+
+
+def response(record: Record) -> Response:
+    state = io.BytesIO()
+    for chunk in decompress(record):
+        state.write(chunk)
+        _let_others_run()
+    return Response(200, default_headers(), state.getvalue())
+
+
+def _let_others_run() -> None:
+    """Yield for one turn of the event loop. After sleep(0), gevent would resume here without polling the sockets."""
+    time.sleep(1e-6)
+
+
 class StateRequest:
     """Handles one /v1/tfstate request.
 
     ``reserve(n)`` takes n bytes from the ``transfers`` memory budget, or raises. ``admit(n)`` reserves room for an
-    n-byte value in the ``work`` budget, and returns whether it fits. See budget.py. ``authorize(key)`` raises
+    n-byte value in the ``work`` budget, and returns whether it fits. See admission.py. ``authorize(key)`` raises
     Forbidden unless the token covers that key.
     """
 
@@ -92,8 +113,11 @@ class StateRequest:
     ) -> None:
         self._request, self._key, self._cp, self._limits = request, key, cp, limits
         self._reserve, self._admit, self._authorize = reserve, admit, authorize
+        #: The size of the state that ``receive`` has read, if any.
+        self.compressed_bytes = 0
 
-    def read(self) -> Response:
+    def read(self) -> Record:
+        """Fetch the state, still compressed. Raises NotFound."""
         kv_syntax.parameters(self._request.target)
         if self._request.length and self._request.header("content-md5"):  # a 200 would pass for a lock or a save
             raise BadRequest("a GET cannot lock, unlock or save: remove the *_method options from the backend")
@@ -103,12 +127,7 @@ class StateRequest:
             missing.headers = [NO_STATE]
             raise missing
         self._limits.check(record.size)
-        self._reserve(record.size + min(record.size, DECODER_BYTES))
-        state = io.BytesIO()
-        for chunk in decompress(record):
-            state.write(chunk)
-            time.sleep(0)  # lets other requests run
-        return Response(200, default_headers(), state.getvalue())
+        return record
 
     def receive(self) -> tuple[str, Change]:
         """Reads the body. Returns the operation's name for the audit log, and the change that it asks for."""
@@ -172,6 +191,7 @@ class StateRequest:
                 return "unlock", partial(_unlock_if_holder, parse_lock(body))
             chunks = [body]
         state = self._upload(chunks)
+        self.compressed_bytes = len(state.compressed)
         return "write", lambda record: record.saved(state, lock_id)
 
     def _short_body(self) -> bytes:
@@ -195,7 +215,7 @@ class StateRequest:
             for _ in range(2 * limits.size // SMALL_BYTES):
                 if not request.receive(SMALL_BYTES):
                     break
-                time.sleep(0)
+                _let_others_run()
             raise
 
     def _with_room_to_grow(self, record: Record) -> Record:
@@ -224,7 +244,7 @@ class StateRequest:
             digest.update(chunk)
             size += len(chunk)
             yield chunk
-            time.sleep(0)  # lets other requests run
+            _let_others_run()
         if request.length not in (None, size):
             raise BadRequest("the body is shorter than its Content-Length")
         if request.header("content-md5") not in (None, b64encode(digest.digest()).decode()):

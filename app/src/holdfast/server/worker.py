@@ -44,7 +44,7 @@ from ..locks import BriefLock
 from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.output import Output
-from . import fast_path, shared_state
+from . import bodies, fast_path, shared_state
 from .acceptor import Acceptor
 from .budget import SMALL_BYTES, Budget
 from .connection import Connection
@@ -67,6 +67,8 @@ CROWDED_SEC = 0.25
 UNSENT_BYTES = 32768
 #: Bodies up to this many bytes are read on the fast path; larger ones by gunicorn.
 FAST_BODY = 65536
+#: The fast path reads a body before it checks the token, so the budget counts all such bodies under this name.
+UNKNOWN_TOKEN = ""
 SWEEP_SEC = 1.0
 #: Requests in flight hold thousands of objects but leave hardly any cycles, so Python's default of 700 would cause
 #: constant useless collections.
@@ -164,7 +166,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
             connection.allow(REQUEST_SEC)
             head = fast_path.simple(data)
             if head is not None and (
-                head.length <= SMALL_BYTES or (head.length <= FAST_BODY and transfers.take(connection, head.length))
+                head.length <= SMALL_BYTES
+                or (head.length <= FAST_BODY and transfers.wait(connection, UNKNOWN_TOKEN, head.length, 0))
             ):
                 data, keep_alive = self._fast(connection, addr, head, data)
             else:
@@ -219,6 +222,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         request, keep_alive = None, True
         try:
             request = next(parser)
+            request.body = bodies.unbuffered(request.body)
             # Allow time to receive the body, query the nodes and send the response.
             connection.until = time.monotonic() + 2 * REQUEST_SEC + self.app.settings.network_timeout_sec
             try:
@@ -227,7 +231,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
                 keep_alive = False
             # Discard the unread body of a rejected request. Disconnect if it is too large or too slow.
             # Do so even before closing: if HAProxy fails to send the body, it leaves its client's upload hanging.
-            if not parser.finish_body(time.monotonic() + 1.0, 2 * self.app.settings.max_value_bytes):
+            if not bodies.discard(request.body, 2 * self.app.settings.max_value_bytes):
                 _linger(connection)
                 return b"", False
         except (StopIteration, http_errors.NoMoreData):
@@ -355,7 +359,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
         self.fast = fast_path.make_handler(self.runtime, operations)
-        self.transfers = operations.transfers
+        self.transfers = operations.admission.transfers
         self.failure = partial(failure, self.settings.mode)
         self.runtime.start()
         return app
