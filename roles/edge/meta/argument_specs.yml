@@ -78,7 +78,7 @@ argument_specs:
       edge_maxconn:
         type: int
         default: 4000
-        description: Maximum concurrent connections.
+        description: Maximum concurrent client connections. A small reserve for the other mode and monitoring comes on top.
       edge_server_timeout_seconds:
         type: int
         default: 15

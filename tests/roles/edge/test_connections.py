@@ -5,7 +5,7 @@ import socket
 import ssl
 import subprocess
 import threading
-from contextlib import closing
+from contextlib import ExitStack, closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import h2.connection
@@ -14,7 +14,7 @@ import httpx
 import pytest
 import requests
 from authority import Authority, pem
-from edge_config import haproxy_config, on_loopback
+from edge_config import VARIABLES, haproxy_config, on_loopback
 from local_servers import free_port, listens, until
 from redis_tasks import ROOT
 
@@ -41,9 +41,9 @@ class Service(BaseHTTPRequestHandler):
 
 
 class Edge:
-    def __init__(self, place, port, release):
-        self.place, self.port, self.release = place, port, release
-        self.url, self.ca_file = f"https://127.0.0.1:{port}", str(place / "ca.pem")
+    def __init__(self, place, ports, release):
+        self.place, self.ports, self.port, self.release = place, ports, ports[5001], release
+        self.url, self.ca_file = f"https://127.0.0.1:{self.port}", str(place / "ca.pem")
 
     def command(self, line):
         with socket.socket(socket.AF_UNIX) as admin:
@@ -90,7 +90,7 @@ def running_edge(tmp_path_factory):
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
             until(lambda: listens(ports[5002]) and (place / "admin.sock").exists(), place / "edge.log", seconds=30)
-            yield Edge(place, ports[5001], service.release)
+            yield Edge(place, ports, service.release)
         finally:
             process.kill()
             service.shutdown()
@@ -245,3 +245,32 @@ def test_tfstate_requests_close_their_connection_and_an_older_apps_404_becomes_4
         assert (older.status_code, older.json()["error"]["code"]) == (400, "not_supported")
         for method in ("LOCK", "UNLOCK"):
             assert session.request(method, f"{edge.url}/v1/tfstate/broken", timeout=30).json()["error"]["code"] == "outcome_unknown"
+
+
+def test_pooled_connections_do_not_fill_the_edge(edge):
+    tls, limit = ssl.create_default_context(cafile=edge.ca_file), VARIABLES["edge_maxconn"]
+    with ExitStack() as pool:
+
+        def is_kept(port):
+            client = pool.enter_context(closing(http.client.HTTPSConnection("127.0.0.1", port, context=tls, timeout=20)))
+            client.request("GET", "/read/200")
+            with client.getresponse() as response:
+                assert response.status == 200
+                return not response.will_close
+
+        assert 0.8 * limit < sum(is_kept(edge.port) for _ in range(limit + 5)) < limit
+        assert is_kept(edge.ports[5002])
+
+
+def test_a_full_port_blocks_neither_the_other_mode_nor_liveness_and_metrics(edge):
+    limit = VARIABLES["edge_maxconn"]
+    with ExitStack() as silent, requests.Session() as session:
+        session.trust_env, session.verify = False, edge.ca_file
+        for _ in range(limit + 5):
+            silent.enter_context(socket.create_connection(("127.0.0.1", edge.port), 30))
+        until(lambda: edge.statistic("scur") >= limit, edge.place / "edge.log", seconds=30)
+        for scheme, port, path in (("https", 5002, "read/200"), ("http", 8404, "alive"), ("http", 8405, "metrics")):
+            response = session.get(f"{scheme}://127.0.0.1:{edge.ports[port]}/{path}", timeout=20)
+            assert response.status_code == 200
+        for metric in ("current", "limit"):  # EdgeNearlyFull compares them
+            assert f'haproxy_frontend_{metric}_sessions{{proxy="cp"}} {limit}\n' in response.text
