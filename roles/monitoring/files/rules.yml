@@ -460,6 +460,17 @@ groups:
           notice: "A few milliseconds of extra latency: other zones serve this zone's requests."
           first: "docker ps -a --filter name=app_"
           runbook_url: docs/alerts/ZoneNotReady.md
+      - alert: EdgeNearlyFull
+        expr: |
+          sum by (region, zone, instance) (haproxy_frontend_current_sessions{part_of="holdfast", job="edge", proxy=~"cp|ap"})
+          / max by (region, zone, instance) (haproxy_frontend_limit_sessions{part_of="holdfast", job="edge", proxy=~"cp|ap"}) > 0.8
+        for: 5m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The edge of zone {{ $labels.zone }} uses {{ $value | humanizePercentage }} of its connections."
+          notice: "From 90%, requests may need a new TLS handshake each. At 100%, new connections wait."
+          first: "nsenter -n -t $(docker top edge -o pid | tail -1) ss -tn state established"
+          runbook_url: docs/alerts/EdgeNearlyFull.md
       - alert: NameServerDown
         expr: max by (instance) (probe_success{part_of="holdfast", job="dns"}) == 0
         for: 1m

@@ -46,6 +46,7 @@ __monitoring_edge_metrics:
   - haproxy_backend_status
   - haproxy_frontend_current_sessions
   - haproxy_frontend_http_responses_total
+  - haproxy_frontend_limit_sessions
   - haproxy_process_current_connections
   - haproxy_process_max_connections
 # The alerts that a drill must trigger. ServiceDown needs 30 seconds plus the next evaluation, so a short outage does not fire it.

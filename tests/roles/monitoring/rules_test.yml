@@ -398,6 +398,21 @@ tests:
           - {labels: '{alertname="ZoneNotReady"}', value: 1}
           - {labels: '{alertname="JobMissing"}', value: 5}
 
+  - name: both modes together nearly fill one edge
+    interval: 1m
+    input_series:
+      - {series: 'haproxy_frontend_current_sessions{job="edge", instance="a1", proxy="cp"}', values: "2000x9"}
+      - {series: 'haproxy_frontend_current_sessions{job="edge", instance="a1", proxy="ap"}', values: "1300x9"}
+      - {series: 'haproxy_frontend_limit_sessions{job="edge", instance="a1", proxy="cp"}', values: "4000x9"}
+      - {series: 'haproxy_frontend_limit_sessions{job="edge", instance="a1", proxy="ap"}', values: "4000x9"}
+      - {series: 'haproxy_frontend_current_sessions{job="edge", instance="b1", proxy="cp"}', values: "3100x9"}
+      - {series: 'haproxy_frontend_limit_sessions{job="edge", instance="b1", proxy="cp"}', values: "4000x9"}
+    promql_expr_test:
+      - expr: sum by (instance) (ALERTS{alertname="EdgeNearlyFull", alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{instance="a1"}', value: 1}
+
   - name: one node is damaged, one is never verified, and a replica needs no verification
     interval: 1m
     input_series:
