@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import os
 import re
 import socket
 import uuid
@@ -214,7 +215,8 @@ def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
 
 
 def test_reads_of_a_large_state_wait_for_each_other(backend):
-    large = state(padding=" " * 14 * MIB)  # only one fits the memory budget
+    # Only one fits the transfers budget, and the random part makes it draw on the work budget too.
+    large = state(padding=os.urandom(30 * KIB).hex() + " " * 14 * MIB)
     assert backend("POST", large).status == 200
     with ThreadPoolExecutor(4) as pool:
         assert list(pool.map(lambda _: backend("GET").body == large, range(4))) == [True] * 4
