@@ -35,6 +35,7 @@ HAPROXY, REDIS, ETCD = (ROOT / ".venv/bin" / name for name in ("haproxy", "redis
 KEYS = [f"bench-{number:04}" for number in range(1000)]
 VALUE = "v" * 100
 TOKEN = "benchmark-token-0001"  # noqa: S105
+QUIET_TOKEN = "benchmark-token-0002"  # noqa: S105
 #: The edge's ports inside its container.
 EDGE_PORTS = {"cp": 5001, "ap": 5002}
 
@@ -209,6 +210,7 @@ class Holdfast(System):
         # Set a rate limit that is never reached, so that the benchmark still includes the cost of counting requests.
         token = {"name": "bench", "role": "write", "rate_limit": "1000000000 per hour;100000000 per minute"}
         tokens = [token | {"sha256": hashlib.sha256(TOKEN.encode()).hexdigest()}]
+        tokens.append(token | {"name": "quiet", "sha256": hashlib.sha256(QUIET_TOKEN.encode()).hexdigest()})
         secrets = {"secret_key": SECRET_KEY, "redis_password": PASSWORD, "api_tokens": json.dumps(tokens)}
         (self.directory / "secrets").mkdir()
         for name, content in secrets.items():

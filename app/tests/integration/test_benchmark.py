@@ -139,6 +139,14 @@ def test_a_quick_run_reports_every_operation() -> None:
 
 
 @pytest.mark.long
+def test_a_quiet_client_sees_no_failure_beside_a_greedy_one() -> None:
+    command = [sys.executable, str(ROOT / "app/benchmarks/overload.py"), "--rounds", "1", "--seconds", "3"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=600)
+    assert done.returncode == 0, done.stderr
+    assert re.findall(r"\| (\d+) of \d+ \|", done.stdout) == ["0", "0", "0"], done.stdout
+
+
+@pytest.mark.long
 def test_a_quick_run_compares_long_polls_with_polling() -> None:
     done = benchmark("--quick", "--waiting")
     assert done.returncode == 0, done.stderr

@@ -1,0 +1,117 @@
+"""Measures a quiet client beside a greedy one that offers three times the peak throughput. Prints a Markdown table.
+
+    .venv/bin/python app/benchmarks/overload.py [--mode ap] [--only large-writes] [--source CHECKOUT]
+
+All servers share one core, and the clients get the others. app/README.md describes the method.
+
+Exit codes: 1 if the run was invalid, 2 for bad arguments or a missing program.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import os
+import resource
+import signal
+import ssl
+import sys
+import tempfile
+from collections import defaultdict
+from functools import partial
+from itertools import product
+from pathlib import Path
+from statistics import median
+
+from load import BenchmarkError
+from overload_clients import LOADS, Connection, Figures, measure_load
+from targets import ROOT, Holdfast
+
+sys.path.append(str(ROOT / "cli"))
+from holdfast_cli.dev.programs import prepare_benchmark
+from holdfast_cli.progress import Report
+from holdfast_ops.errors import Problem
+
+
+def main() -> int:
+    given = _arguments()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the servers are stopped
+    _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    disk = os.environ.get("TMPDIR") or "/var/tmp"  # noqa: S108  as in run.py
+    temporary = partial(tempfile.TemporaryDirectory, prefix="holdfast-", dir=disk)
+    sources = {"": ROOT} | ({" (source)": given.source.resolve()} if given.source else {})
+    rows: dict[str, list[Figures]] = defaultdict(list)
+    try:
+        with temporary() as directory:
+            prepare_benchmark(Report("benchmark", 0, Path(directory)))
+        for number, label in product(range(1, given.rounds + 1), sources):
+            print(f"Round {number} of {given.rounds}{label}", file=sys.stderr)
+            with temporary() as directory:
+                for name, figures in _measure(Holdfast(Path(directory), sources[label], None), given).items():
+                    rows[name + label].append(figures)
+    except Problem as problem:
+        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
+        return 2
+    except BenchmarkError as error:
+        print(f"The benchmark failed: {error}", file=sys.stderr)
+        return 1
+    print(f"{given.mode.upper()} mode. Medians of {given.rounds} rounds of {given.seconds:g} s; failures are totals.\n")
+    _report(rows)
+    return 0
+
+
+def _measure(system: Holdfast, given: argparse.Namespace) -> dict[str, Figures]:
+    cores = sorted(os.sched_getaffinity(0))
+    results = {}
+    try:
+        os.sched_setaffinity(0, cores[:1])  # the servers inherit it
+        port = system.start()[f"{given.mode} write"].port
+        os.sched_setaffinity(0, cores[1:])
+        connect = partial(Connection, port, ssl.create_default_context(cafile=system.ca))
+        for name in given.only or LOADS:
+            results[name] = asyncio.run(measure_load(LOADS[name], connect, given.seconds))
+            print(f"  {name}: {results[name]}", file=sys.stderr)
+    finally:
+        os.sched_setaffinity(0, cores)
+        system.processes.stop()
+    return results
+
+
+def _report(rows: dict[str, list[Figures]]) -> None:
+    print("| greedy load | peak, requests/s | answered / peak | served / peak | quiet: failures | p50 | slowest |")
+    print("| --- |" + " ---: |" * 6)
+    for name, rounds in sorted(rows.items()):
+        cells = (
+            f"{median(each.peak for each in rounds):,.0f}",
+            f"{median(each.answered / each.peak for each in rounds):.2f}",
+            f"{median(each.served / each.peak for each in rounds):.2f}",
+            f"{sum(each.quiet_failures for each in rounds)} of {sum(each.quiet_requests for each in rounds)}",
+            f"{median(each.quiet_p50_ms for each in rounds):,.0f} ms",
+            f"{median(each.quiet_slowest_ms for each in rounds):,.0f} ms",
+        )
+        print(f"| {name} | {' | '.join(cells)} |")
+
+
+def _arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
+    parser.add_argument("--seconds", type=float, default=8, help="duration of each overload (default: %(default)s)")
+    parser.add_argument("--mode", choices=("cp", "ap"), default="cp", help="default: %(default)s")
+    parser.add_argument("--only", choices=LOADS, action="append", help="measure this load; may be repeated")
+    parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")
+    given = parser.parse_args()
+    if given.rounds < 1 or not 1 <= given.seconds <= 600:
+        parser.error("--rounds must be at least 1, and --seconds between 1 and 600")
+    if given.source and not (given.source / "roles/data_format").is_dir():
+        parser.error(f"{given.source} is not a checkout with /v1/kv. Create one: git worktree add DIRECTORY COMMIT")
+    if len(os.sched_getaffinity(0)) < 2:
+        parser.error("this needs two cores: one for the servers, and one for the clients")
+    return given
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
