@@ -3,7 +3,7 @@
 A request acquires the ``transfers`` budget, the ``work`` budget and a slot, in that order. It never waits for one while
 it holds a later one, so slow clients cannot hold up calls to the nodes, and large values cannot use up the slots.
 
-A request is refused only after it has waited. Refusing a small one costs about half as much as serving it, so a client
+A request is refused only after it has waited. Refusing a small one still means parsing and auditing it, so a client
 that retried immediate refusals would take the CPU from the admitted requests.
 """
 
