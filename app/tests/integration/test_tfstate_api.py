@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import os
 import re
 import socket
 import uuid
@@ -211,6 +212,24 @@ def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
     large = typical(10_000_000)
     assert backend("POST", large).status == backend("LOCK", lock("a")).status == 200
     assert backend("GET").body == large
+
+
+def test_reads_of_a_large_state_wait_for_each_other(backend):
+    # Only one fits the transfers budget, and the random part makes it draw on the work budget too.
+    large = state(padding=os.urandom(30 * KIB).hex() + " " * 14 * MIB)
+    assert backend("POST", large).status == 200
+    with ThreadPoolExecutor(4) as pool:
+        assert list(pool.map(lambda _: backend("GET").body == large, range(4))) == [True] * 4
+
+
+@pytest.mark.long
+def test_other_requests_are_served_during_a_save(backend):
+    with ThreadPoolExecutor(1) as pool:
+        saved, served = pool.submit(backend, "POST", typical(10_000_000)), 0
+        while not saved.done():
+            served += backend.app.kv("GET", "missing").status == 404
+    assert saved.result().status == 200
+    assert served >= 15
 
 
 def test_a_state_near_the_size_limit_can_be_saved_and_unlocked_but_not_locked_again(backend):
