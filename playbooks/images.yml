@@ -14,7 +14,11 @@
       - {name: edge, context: "{{ playbook_dir }}/../roles/edge/files/image"}
   pre_tasks:
     - name: Check the checkout
-      ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
+      ansible.builtin.include_role:  # a skipped import would overwrite what preflight has read
+        name: evidence
+        tasks_from: checkout
+        apply:
+          tags: always
       when: not preflight_passed | default(false) | bool
       tags: always
   roles:
