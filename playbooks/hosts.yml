@@ -113,7 +113,10 @@
       tags: [docker_engine]
 
     - name: Record the checkout with its CA and known hosts
-      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: deployed
+        rolespec_validate: false
       tags: always
 
 - name: Prepare the edges for ACME

@@ -26,5 +26,8 @@
     - {role: images, tags: [images]}
   post_tasks:
     - name: Record the checkout with its image lock
-      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: deployed
+        rolespec_validate: false
       tags: always

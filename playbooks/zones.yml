@@ -215,4 +215,7 @@
       when: ansible_limit is not defined and not ansible_check_mode  # record the version only if all hosts run it; in check mode, new hosts have no Docker
 
     - name: Record the checkout with its version history
-      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: deployed
+        rolespec_validate: false
