@@ -82,10 +82,10 @@ def test_logs_are_readable_after_a_power_cut(lab):
     docker("start", HOST)
     wait_for_boot()
     wait_until_ready(lab)
-    assert on(HOST, "journalctl --unit holdfast-boot --invocation 0 | grep -c 'damaged bytes'") == "2"
-    until("the node's log shows its new start", 60, lambda: int(on(HOST, starts)) > before)
     on(HOST, "docker logs --tail 200 db_g3")
+    until("the node's log shows its new start", 60, lambda: int(on(HOST, starts)) > before)
     assert all(json.loads(line) for line in on(HOST, f"cat {logs[1]}").splitlines())
+    assert on(HOST, "journalctl --unit holdfast-boot --invocation 0 | grep -c 'damaged bytes'") == "2"
 
 
 def test_instances_outlast_nodes_that_start_late(lab):
