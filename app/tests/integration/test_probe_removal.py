@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 import subprocess
+from functools import partial
 from pathlib import Path
 
 import drill_files
@@ -59,13 +60,19 @@ def log(tmp_path: Path) -> Path:
 
 def test_only_finished_runs_lose_their_keys(service: Service, log: Path) -> None:
     other = log.with_name("other.jsonl")
-    running = service.start(other, "--rate=10")
+    running, finished = service.start(other, "--rate=10"), service.start(log, "--rate=10")
     try:
-        run = service.probe(log)
-        assert {f"cp:__drill:{run}:counter", f"ap:__drill:{run}:a-ap-keepalive:w1"} < service.keys(run)
+        wait_for("writes", lambda: log.exists() and '"ok"' in log.read_text())
+        run = run_id(log)
+        node = service.cluster.nodes["db_g1"].client()
+        for pattern in (f"cp:__drill:{run}:counter", f"ap:__drill:{run}:a-ap-keepalive:w*"):
+            wait_for(pattern, partial(node.keys, pattern))
+        finished.terminate()
+        assert finished.wait(60) == 0
         wait_for("writes", lambda: other.exists() and '"ok"' in other.read_text())
         assert service.remove(other, log) == 3
     finally:
+        finished.terminate()
         running.terminate()
     assert running.wait(60) == 0
     assert not service.keys(run)
