@@ -13,6 +13,8 @@ from probe_lines import LAYOUT, MONO, WALL
 
 from holdfast.probe.records import encode, stamp
 
+#: Measures a command's peak memory without that of pytest.
+PEAK = Path(__file__).parents[2] / "benchmarks/peak.py"
 RATE = 50.0
 FAULT, BACK = 200.0, 220.0  # start and end of the outage, in seconds after the probe starts
 
@@ -64,17 +66,19 @@ def test_a_long_drill_is_evaluated_in_bounded_time_and_memory(directory: Path, c
     with (directory / "probe.jsonl").open() as lines:
         assert sum(1 for _ in lines) > count - 2 * RATE * (BACK - FAULT + 1), "the generated probe log is too short"
     command = [sys.executable, "-m", "holdfast", "evidence", "report", str(directory)]
-    child = os.posix_spawn(sys.executable, command, dict(os.environ))
+    peak = directory / "peak"
+    child = os.posix_spawn(sys.executable, [sys.executable, "-IS", PEAK, peak, *command], dict(os.environ))
     _, status, used = os.wait4(child, 0)
     seconds = used.ru_utime + used.ru_stime  # CPU time, which other load does not inflate
+    peak_kib = int(peak.read_text())
     of = json.loads((directory / "record.json").read_text())
     page = (directory / "report.html").stat().st_size
-    shown = f"{seconds:.1f} s, {used.ru_maxrss / 1024:.0f} MiB, page {page / 1024:.0f} KiB"
+    shown = f"{seconds:.1f} s, {peak_kib / 1024:.0f} MiB, page {page / 1024:.0f} KiB"
     print(shown)
     assert os.waitstatus_to_exitcode(status) == 0, of["reasons"]
     assert of["rto_seconds"] == pytest.approx(BACK + 0.01 - FAULT, abs=1e-3)
     assert of["rpo_seconds"] == pytest.approx(2 - 0.03, abs=1e-3)
     assert of["lost_acked_writes"] == 2 * 99
     assert seconds < 60, shown
-    assert used.ru_maxrss < 200 * 1024, shown
+    assert peak_kib < 200 * 1024, shown
     assert page < 1 << 20, shown
