@@ -51,7 +51,7 @@ def main() -> int:
                 for name, figures in _measure(Holdfast(Path(directory), sources[label], None), given).items():
                     rows[name + label].append(figures)
     except Problem as problem:
-        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
+        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.fix}", file=sys.stderr)
         return 2
     except BenchmarkError as error:
         print(f"The benchmark failed: {error}", file=sys.stderr)

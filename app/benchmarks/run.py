@@ -54,7 +54,7 @@ def main() -> int:
         with temporary() as directory:
             prepare_benchmark(Report("benchmark", 0, Path(directory)))
     except Problem as problem:
-        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
+        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.fix}", file=sys.stderr)
         return 2
 
     rounds: dict[str, list[Round]] = defaultdict(list)
