@@ -33,21 +33,26 @@ def processes(count: int) -> tuple[str, ...]:
     return "-n", str(count), "--dist", "loadfile"
 
 
+def bounded(*arguments: str) -> list[str]:
+    """pytest with a time limit for each test, so that one that hangs fails with its name and stack."""
+    return pytest("--timeout=600", *arguments)
+
+
 #: Tests that measure time, and so need the machine to themselves.
-ALONE = pytest("-m", "alone", "app/tests/integration")
+ALONE = bounded("-m", "alone", "app/tests/integration")
 
 
 STAGES: dict[str, list[list[str]]] = {
     "lint": lint.commands(),
-    "policy": [pytest("tests/policy")],
+    "policy": [bounded("tests/policy")],
     "unit": [
-        pytest(*processes(4), "-m", "not long", *TOOLING),
-        *(pytest("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
-        pytest("-m", "not long", "tests/client"),
+        bounded(*processes(4), "-m", "not long", *TOOLING),
+        *(bounded("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
+        bounded("-m", "not long", "tests/client"),
     ],
-    "pure": [pytest("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
+    "pure": [bounded("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
-    "integration": [pytest(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
+    "integration": [bounded(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Reset first: Molecule's state outside the checkout may list hosts that no longer exist.
     "molecule": [tool("molecule", "reset"), molecule("default", "failover")],
     **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},

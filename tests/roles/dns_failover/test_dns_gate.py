@@ -15,7 +15,8 @@ from role_modules import load_file
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-gate")
 MODULE = load_file(FILE)
 
-LOOPBACK = "127.0.0.1"
+#: Not 127.0.0.1, where other tests probe ports that they assume to be closed. A stray connection would end the peer.
+LOOPBACK = "127.0.53.1"
 
 
 class Peer:
@@ -113,7 +114,13 @@ def test_a_missing_or_corrupt_state_file_does_not_block_startup(peer, state):
 
 def test_startup_proceeds_once_the_server_has_caught_up(peer, monkeypatch):
     peer.text = "west 4"
-    monkeypatch.setattr(MODULE.time, "sleep", lambda _: MODULE.STATE.write_text(json.dumps({"region": "west", "epoch": 4})))
+    advance_clock = MODULE.time.sleep
+
+    def catch_up(seconds):
+        advance_clock(seconds)
+        MODULE.STATE.write_text(json.dumps({"region": "west", "epoch": 4}))
+
+    monkeypatch.setattr(MODULE.time, "sleep", catch_up)
     assert may_start(LOOPBACK)
     assert peer.queries == 2
 
