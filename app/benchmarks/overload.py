@@ -13,52 +13,31 @@ import argparse
 import asyncio
 import os
 import resource
-import signal
 import ssl
 import sys
-import tempfile
 from collections import defaultdict
 from functools import partial
 from itertools import product
 from pathlib import Path
 from statistics import median
 
-from load import BenchmarkError
+from harness import data_directory, run
 from overload_clients import LOADS, Connection, Figures, measure_load
 from targets import ROOT, Holdfast
 
-sys.path.append(str(ROOT / "cli"))
-from holdfast_cli.dev.programs import prepare_benchmark
-from holdfast_cli.progress import Report
-from holdfast_ops.errors import Problem
 
-
-def main() -> int:
-    given = _arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the servers are stopped
+def benchmark(given: argparse.Namespace) -> None:
     _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    disk = os.environ.get("TMPDIR") or "/var/tmp"  # noqa: S108  as in run.py
-    temporary = partial(tempfile.TemporaryDirectory, prefix="holdfast-", dir=disk)
     sources = {"": ROOT} | ({" (source)": given.source.resolve()} if given.source else {})
     rows: dict[str, list[Figures]] = defaultdict(list)
-    try:
-        with temporary() as directory:
-            prepare_benchmark(Report("benchmark", 0, Path(directory)))
-        for number, label in product(range(1, given.rounds + 1), sources):
-            print(f"Round {number} of {given.rounds}{label}", file=sys.stderr)
-            with temporary() as directory:
-                for name, figures in _measure(Holdfast(Path(directory), sources[label], None), given).items():
-                    rows[name + label].append(figures)
-    except Problem as problem:
-        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.fix}", file=sys.stderr)
-        return 2
-    except BenchmarkError as error:
-        print(f"The benchmark failed: {error}", file=sys.stderr)
-        return 1
+    for number, label in product(range(1, given.rounds + 1), sources):
+        print(f"Round {number} of {given.rounds}{label}", file=sys.stderr)
+        with data_directory() as directory:
+            for name, figures in _measure(Holdfast(directory, sources[label], None), given).items():
+                rows[name + label].append(figures)
     print(f"{given.mode.upper()} mode. Medians of {given.rounds} rounds of {given.seconds:g} s; failures are totals.\n")
     _report(rows)
-    return 0
 
 
 def _measure(system: Holdfast, given: argparse.Namespace) -> dict[str, Figures]:
@@ -111,7 +90,4 @@ def _arguments() -> argparse.Namespace:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    sys.exit(run(partial(benchmark, _arguments())))

@@ -13,9 +13,7 @@ from __future__ import annotations
 
 import argparse
 import os
-import signal
 import sys
-import tempfile
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
@@ -23,22 +21,17 @@ from functools import partial
 from itertools import product
 from pathlib import Path
 
-from load import CONNECTIONS, BenchmarkError
+from harness import data_directory, run
+from load import CONNECTIONS
 from measure import TURN_SEC, TURNS, DistantRound, Round, blaming, measure, measure_distant
 from report import ETCD, HOLDFAST, SOURCE, report, report_distant
 from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 from waiting import WaitingRound, measure_waiting, report_waiting
 
-sys.path.append(str(ROOT / "cli"))
-from holdfast_cli.dev.programs import prepare_benchmark
-from holdfast_cli.progress import Report
-from holdfast_ops.errors import Problem
-
 MODES = ("cp", "ap", "etcd")
 
 
-def main() -> int:
-    given = _arguments()
+def benchmark(given: argparse.Namespace) -> None:
     systems: dict[str, Callable[..., System]] = {}
     if {"cp", "ap"} & set(given.only):
         systems[HOLDFAST] = partial(Holdfast, source=ROOT, workers=given.workers, v1=given.v1)
@@ -47,42 +40,28 @@ def main() -> int:
     if "etcd" in given.only:
         systems[ETCD] = partial(Etcd, source=ROOT)
 
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the servers are stopped
-    disk = os.environ.get("TMPDIR") or "/var/tmp"  # noqa: S108  Debian 13 keeps /tmp in memory, where fsync is free
-    temporary = partial(tempfile.TemporaryDirectory, prefix="holdfast-", dir=disk)
-    try:
-        with temporary() as directory:
-            prepare_benchmark(Report("benchmark", 0, Path(directory)))
-    except Problem as problem:
-        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.fix}", file=sys.stderr)
-        return 2
-
     rounds: dict[str, list[Round]] = defaultdict(list)
     distant: dict[tuple[str, float], list[DistantRound]] = defaultdict(list)
     waiting: list[WaitingRound] = []
     turns = 1 if given.quick else TURNS
-    try:
-        for number in range(1, given.rounds + 1):
-            print(f"Round {number} of {given.rounds}", file=sys.stderr)
-            if given.waiting:
-                with temporary() as directory:
-                    waiting.append(measure_waiting(systems[HOLDFAST](Path(directory)), given.seconds))
-            elif given.rtt:
-                for rtt, name in product(given.rtt, systems):
-                    with temporary() as directory, blaming(f"{name}, {rtt:g} ms"):
-                        system = systems[name](Path(directory), round_trip_ms=rtt)
-                        distant[name, rtt].append(measure_distant(system, given.seconds))
-            else:
-                with ExitStack() as directories:
-                    fresh = {name: new(Path(directories.enter_context(temporary()))) for name, new in systems.items()}
-                    for name, measured in measure(fresh, given.only, given.seconds, turns).items():
-                        rounds[name].append(measured)
-    except (BenchmarkError, OSError) as error:
-        print(f"The benchmark failed: {error}", file=sys.stderr)
-        return 1
+    for number in range(1, given.rounds + 1):
+        print(f"Round {number} of {given.rounds}", file=sys.stderr)
+        if given.waiting:
+            with data_directory() as directory:
+                waiting.append(measure_waiting(systems[HOLDFAST](directory), given.seconds))
+        elif given.rtt:
+            for rtt, name in product(given.rtt, systems):
+                with data_directory() as directory, blaming(f"{name}, {rtt:g} ms"):
+                    system = systems[name](directory, round_trip_ms=rtt)
+                    distant[name, rtt].append(measure_distant(system, given.seconds))
+        else:
+            with ExitStack() as directories:
+                fresh = {name: new(directories.enter_context(data_directory())) for name, new in systems.items()}
+                for name, measured in measure(fresh, given.only, given.seconds, turns).items():
+                    rounds[name].append(measured)
     if waiting:
         report_waiting(waiting)
-        return 0
+        return
     print(
         f"{len(os.sched_getaffinity(0))} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
         f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
@@ -92,7 +71,6 @@ def main() -> int:
     else:
         print(f"Peaks and their ratios are from {given.rounds * turns} turns of {min(given.seconds, TURN_SEC):g} s.")
         report(rounds)
-    return 0
 
 
 def _round_trips(text: str) -> list[float]:
@@ -137,7 +115,4 @@ def _arguments() -> argparse.Namespace:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    sys.exit(run(partial(benchmark, _arguments())))
