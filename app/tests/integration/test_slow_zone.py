@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+import sys
 import time
 import uuid
 from collections import Counter
@@ -14,7 +15,7 @@ from statistics import median
 from typing import Any
 
 import pytest
-from cluster import SRC, USUAL, Reply, wait_for
+from cluster import SRC, TOKENS, USUAL, Reply, wait_for
 from three_zones import Zone, delayed_nodes, delayed_uplink, repeating, slow_disk, starved, three_zones
 
 Fault = Callable[[Zone], AbstractContextManager[None]]
@@ -69,6 +70,7 @@ def test_a_handover_moves_requests_but_not_health_checks_or_forwarded_requests(d
         wait_for_route("c", "POST", "/write/key/value")
         wait_for_route("c", "GET", "/read/key", {"Cookie": "HOLDFAST_REPLICA=a-cp-1"})
         wait_for_route("a", "GET", "/read/key", {"X-Holdfast-Forwarded-By": "b"})
+        wait_for_route("a", "GET", "/read/key", {"X-Holdfast-Handover": "no"})
         wait_for_route("a", "GET", "/health")
         wait_for_route("a", "GET", "/health/zone")
         wait_for("b learns of it", lambda: b.servers("peer_checks")[0]["last_chk"] == "timing:handover")
@@ -95,6 +97,25 @@ def test_a_slow_zone_hands_over(directory: Path, mode: str, fault: Fault, older_
         assert_all_in_service([b, c])
         slow, fast = (1000 * median(reply.seconds for reply in replies) for replies in (before.result(), after))
         print(f"RESULT handover after {seconds:.1f} s; median write {slow:.0f} ms before, {fast:.0f} ms after")
+
+
+@pytest.mark.long
+def test_a_handover_does_not_hide_a_slow_zone_from_the_canary(directory: Path) -> None:
+    def probe(*arguments: str | Path) -> int:
+        command = [sys.executable, "-m", "holdfast", "probe", *arguments]
+        return subprocess.run(command, env=os.environ | {"PYTHONPATH": str(SRC)}, timeout=120).returncode
+
+    def canary(name: str, *options: str) -> int:
+        targets = [f"--target={zone.name}/cp=https://127.0.0.1:{zone.port}" for zone in (a, b)]
+        access = ["--token-file", directory / "token", "--ca-file", a.directory / "tls/ca.pem"]
+        assert probe("run", *targets, *access, "--rate=5", "--duration=8", "--out", directory / name, *options) == 0
+        return probe("canary", directory / name, "--changed=a")
+
+    (directory / "token").write_text(TOKENS["boss"])
+    with three_zones(directory, "cp") as (a, b, _), delayed_nodes(a):
+        wait_for("the handover", lambda: a.chosen() == {"b", "c"})
+        assert canary("as-a-client") == 0
+        assert canary("as-a-rollout", "--no-handover") in (3, 4)
 
 
 @pytest.mark.long

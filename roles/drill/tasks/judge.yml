@@ -9,7 +9,13 @@
     executable: /bin/bash
   vars:
     __drill_judged_file: "{{ drill_directory }}/{{ 'judged' if drill_changed else 'before' }}.jsonl"
-    __drill_judged_options: [--rate=5, --read-rate=10, --remove-keys, "--duration={{ drill_judge_seconds | int }}", "--out={{ __drill_judged_file }}"]
+    __drill_judged_options:
+      - --rate=5
+      - --read-rate=10
+      - --no-handover
+      - --remove-keys
+      - --duration={{ drill_judge_seconds | int }}
+      - --out={{ __drill_judged_file }}
     __drill_judged_against: >-
       {{ (drill_changed or drill_zones | map(attribute='zone')) | map('regex_replace', '^', '--changed=') | list
          + ['--before=' ~ drill_directory ~ '/before.jsonl'] }}

@@ -9,7 +9,13 @@
       echo $! > {{ __drill_times_file | quote }}.pid
     executable: /bin/bash
   vars:
-    __drill_times_options: [--rate=10, --read-rate=20, --duration=60, --remove-keys, "--out={{ __drill_times_file }}"]
+    __drill_times_options:
+      - --rate=10
+      - --read-rate=20
+      - --no-handover
+      - --remove-keys
+      - --duration=60
+      - --out={{ __drill_times_file }}
   delegate_to: localhost
   become: false
   run_once: true

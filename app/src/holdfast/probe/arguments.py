@@ -34,6 +34,7 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     run.add_argument("--realtime", action="store_true", help="use real-time scheduling (requires root)")
     run.add_argument("--lock-and-counter", action="store_true", help="also run these on the first CP target (format 2)")
     run.add_argument("--keep-alive", action="store_true", help="add a writer per target that keeps its one connection")
+    run.add_argument("--no-handover", action="store_true", help="measure a slow zone even if its edge would avoid it")
     run.add_argument("--lost-zone", metavar="ZONE", help="the zone that a drill will take down; verify skips it")
     run.add_argument(
         "--fallback",

@@ -161,12 +161,21 @@ class Connection(asyncio.Protocol):
 class Client:
     """Sends requests to one URL. Opens connections on demand, and reuses the most recently used one first."""
 
-    def __init__(self, url: Url, token: str | None, tls: ssl.SSLContext | None, lookup: Lookup = system_lookup) -> None:
+    def __init__(
+        self,
+        url: Url,
+        token: str | None,
+        tls: ssl.SSLContext | None,
+        lookup: Lookup = system_lookup,
+        handover: bool = True,
+    ) -> None:
         self._url, self._tls = url, tls
         self._idle: deque[Connection] = deque()
         self._connecting: set[asyncio.Task[None]] = set()
         self._names = Names(url.host, url.port, self._addresses_moved, lookup)
         common = f"Host: {url.authority}\r\nUser-Agent: holdfast-probe\r\nAccept: application/json\r\n"
+        if not handover:
+            common += "X-Holdfast-Handover: no\r\n"
         self._common = common + (f"Authorization: Bearer {token}\r\n" if token else "")
 
     def start(self) -> None:

@@ -61,6 +61,7 @@ def _run(arguments: argparse.Namespace) -> int:
             arguments.keep_alive,
             arguments.lost_zone,
             tuple(map(parse_fallback, arguments.fallback)),
+            not arguments.no_handover,
         )
     )
     try:

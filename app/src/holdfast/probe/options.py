@@ -80,6 +80,7 @@ class RunOptions:
     keep_alive: bool = False
     lost_zone: str | None = None
     fallbacks: tuple[Target, ...] = ()
+    handover: bool = True
 
     def survivors(self, mode: str) -> list[Target]:
         return [t for t in self.targets if t.mode == mode and t.zone != self.lost_zone]

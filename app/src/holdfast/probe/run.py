@@ -78,7 +78,7 @@ class Probe:
 
     def _client(self, url: str) -> Client:
         access = self._options.access
-        return Client(Url.parse(url), access.token, access.tls, access.lookup())
+        return Client(Url.parse(url), access.token, access.tls, access.lookup(), self._options.handover)
 
     def _coordination(self) -> Coordination:
         def log(record: dict[str, Any]) -> None:
