@@ -67,6 +67,7 @@ def test_a_node_that_rejects_the_keys_fails_the_load(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, count: int
 ) -> None:
     monkeypatch.setattr(drill_keys, "FILL_SECONDS", 120)
+    monkeypatch.setattr(drill_keys, "BATCH", 1)
     cluster.nodes["db_g1"].client().config_set("maxmemory", 1)
     with pytest.raises(Problem, match="db_g1 rejected the keys") as problem:
         drill_keys.fill([reach(cluster.nodes["db_g1"])], count)

@@ -1,6 +1,7 @@
 """Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with the same values and version tags."""
 
 import contextlib
+import math
 import os
 import secrets
 import subprocess
@@ -23,8 +24,8 @@ from ..progress import Step
 #: Holds the number of keys loaded. It is written last, through the API.
 COUNT_KEY = "__drill:keys"
 FIELDS = "state region node region_epoch membership_epoch incarnation"
-CHUNK = 2000
-#: Two million keys take about three minutes.
+#: Keys per script call. A call blocks the node for a few milliseconds.
+BATCH = 200
 FILL_SECONDS = 1800
 
 
@@ -49,14 +50,12 @@ def command(*parts: str) -> bytes:
 def stores(count: int, guard: Guard, writer: str, clock_ms: int) -> Iterator[bytes]:
     """Input for `redis-cli --pipe`: the store phase of a CP write for each key, conditional on the node's guard."""
     sha = scripts.CP_STORE.sha.decode()
-    for first in range(0, count, CHUNK):
-        yield b"".join(
-            command(
-                "EVALSHA", sha, "3", *scripts.cp_keys(key(number)),
-                *guard.expectation(), tag(number, guard.region_epoch, writer, clock_ms), "v", value(number), "",
-            )
-            for number in range(first, min(count, first + CHUNK))
-        )  # fmt: skip
+    for first in range(0, count, BATCH):
+        keys, arguments = [scripts.GUARD, scripts.CP_STATE], [*guard.expectation()]
+        for number in range(first, min(count, first + BATCH)):
+            keys.append(scripts.cp_key(key(number)))
+            arguments += [tag(number, guard.region_epoch, writer, clock_ms), "v", value(number), ""]
+        yield command("EVALSHA", sha, str(len(keys)), *keys, *arguments)
 
 
 class Node:
@@ -86,7 +85,7 @@ class Node:
         with tempfile.TemporaryFile() as out:
             code = self._feed(stores(count, guard, writer, clock_ms), out)
             output = _tail(out)
-        if code != 0 or f"errors: 0, replies: {count}" not in output:
+        if code != 0 or f"errors: 0, replies: {math.ceil(count / BATCH)}" not in output:
             raise Problem(
                 f"{self.name} rejected the keys", "see Redis's output above; bin/lab repairs the lab", output or f"exit code {code}"
             )
