@@ -98,6 +98,7 @@ def running_edge(tmp_path_factory):
 
 @pytest.fixture
 def edge(running_edge):
+    running_edge.release.clear()
     for backend in ("cp_zone", "cp_live"):
         running_edge.set_health("up", backend)
     until(lambda: running_edge.statistic("rate") < 30, running_edge.place / "edge.log", seconds=30)  # earlier tests' connections
@@ -203,6 +204,20 @@ def test_a_reconnect_storm_is_damped_but_no_client_stays_with_an_edge_that_canno
         edge.storm()
         assert not closed_after(503, new)
         assert closed_after(503, old) == (health == "down")
+
+
+def test_an_edge_with_a_long_queue_keeps_the_connections_that_it_refuses(edge, http1):
+    clients = [Streams(edge), Streams(edge)]
+    with clients[0].socket, clients[1].socket:
+        queued = [client.send(*["slow"] * 60) for client in clients]
+        until(lambda: "u32:120" in edge.command("show stat cp_reads 2 -1 typed").partition(".scur.")[2].split()[0], "the queue")
+        before = edge.connections()
+        assert [http1(503), http1(503)] == [503, 503]
+        opened = edge.connections() - before
+        edge.release.set()
+        for client, streams in zip(clients, queued, strict=True):
+            assert set(client.receive(streams)) == {200}
+    assert opened == 1
 
 
 def test_a_stream_in_flight_gets_its_response_before_the_connection_ends(edge):
