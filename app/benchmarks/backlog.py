@@ -23,12 +23,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests" / "integration"))
-
-from cluster import PASSWORD, USUAL, App, Cluster, Node, wait_for
+sys.path.append(str(Path(__file__).resolve().parents[2]))
 
 from holdfast.nodes import scripts
 from holdfast.nodes.guard import Guard
+
+from tests.support.service.cluster import PASSWORD, USUAL, App, Cluster, Node
+from tests.support.waiting import wait_for
 
 ORIGIN, READER, REFERENCE = "db_g1", "db_g2", "db_g3"
 #: Each key is written about twice, so that the drain covers both inserts and updates.

@@ -14,8 +14,8 @@ import time
 from pathlib import Path
 from statistics import median
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "tests/integration"))
-from lag_proxy import Proxies
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+from tests.support.service.lag_proxy import Proxies
 
 
 def main() -> None:

@@ -48,7 +48,8 @@ from envelope_nodes import (
 )
 
 # isort: split
-from cluster import PASSWORD, USUAL, Node, wait_for
+from tests.support.service.cluster import PASSWORD, USUAL, Node
+from tests.support.waiting import wait_for
 
 GUARD = "holdfast:guard"
 PEAK = Path(__file__).with_name("peak.py")

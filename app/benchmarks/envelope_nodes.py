@@ -9,12 +9,14 @@ import re
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests" / "integration"))
+sys.path.append(str(Path(__file__).resolve().parents[2]))
 
 import redis
-from cluster import Node, Tls, wait_for
-from pki import authority, certificate
-from two_regions import Region
+
+from tests.support.service.cluster import Node, Tls
+from tests.support.service.pki import authority, certificate
+from tests.support.service.two_regions import Region
+from tests.support.waiting import wait_for
 
 TEMPLATE = Path(__file__).resolve().parents[2] / "roles/redis_node/templates/redis.conf.j2"
 #: Matches the lines of redis.conf.j2 to skip: comments, templated lines, and the container's addresses and paths. The

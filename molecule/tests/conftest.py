@@ -1,60 +1,12 @@
-"""Shared fixtures: the lab as `bin/lab status --json` describes it, with SSH access to its hosts and TLS clients for its edges."""
+"""Fixtures and parameters for the tests on the lab."""
 
 import functools
-import json
 import re
-import ssl
 import subprocess
-from pathlib import Path
 
 import pytest
-import requests
-import testinfra
 
-ROOT = Path(__file__).resolve().parents[2]
-PORTS = {"cp": 5001, "ap": 5002}
-
-
-class Lab:
-    """SSH and HTTPS access to a running lab. `root` is the checkout that created the lab."""
-
-    #: The hosts that are name servers and monitors.
-    watchers = ("lab-ops1", "lab-dr1")
-
-    def __init__(self, ssh_options: str = "", root: Path = ROOT) -> None:
-        self.ssh_options = ssh_options
-        done = subprocess.run([root / "bin" / "lab", "status", "--json"], capture_output=True, text=True, check=True)
-        self.data = json.loads(done.stdout)
-        self.hosts: dict[str, dict[str, str]] = self.data["hosts"]
-        self.edges: list[dict[str, str]] = self.data["edges"]
-        self.ca_file: str = self.data["ca_file"]
-
-    def host(self, name: str):
-        """A testinfra host that runs commands over SSH as root."""
-        ssh = self.data["ssh"]
-        extra = f"-o UserKnownHostsFile={ssh['known_hosts_file']} -o IdentitiesOnly=yes -o StrictHostKeyChecking=yes {self.ssh_options}"
-        url = f"ssh://{ssh['user']}@{self.hosts[name]['address']}"
-        return testinfra.get_host(url, sudo=ssh["user"] != "root", ssh_identity_file=ssh["key_file"], ssh_extra_args=extra)
-
-    def token(self, role: str) -> str:
-        return Path(self.data["token_files"][role]).read_text().strip()
-
-    def client(self, role: str | None = "write") -> requests.Session:
-        """An HTTP client that verifies the edge's certificate against the lab's CA."""
-        session = requests.Session()
-        session.verify = self.ca_file
-        session.trust_env = False
-        if role:
-            session.headers["Authorization"] = f"Bearer {self.token(role)}"
-        return session
-
-    def tls_context(self) -> ssl.SSLContext:
-        return ssl.create_default_context(cafile=self.ca_file)
-
-    @property
-    def serving(self) -> list[str]:
-        zones = {edge["zone"] for edge in self.edges}
-        return [name for name, host in self.hosts.items() if host["zone"] in zones]
+from tests.support.lab.access import PORTS, Lab
 
 
 @pytest.fixture(scope="session")
@@ -79,8 +31,16 @@ def registry(lab):
 
 
 @functools.cache
-def _lab_at_collection() -> Lab:
-    return Lab()
+def _lab_at_collection() -> Lab | None:
+    try:
+        return Lab()
+    except subprocess.CalledProcessError:
+        return None
+
+
+@pytest.fixture
+def no_lab() -> None:
+    pytest.fail("no lab was up when the tests were collected; sudo bin/lab creates one")
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -93,8 +53,10 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
             metafunc.parametrize(argument, marked)
 
     if {"host_name", "serving_name", "edge"} & set(metafunc.fixturenames):
-        lab = _lab_at_collection()
-        each("host_name", {name: name for name in sorted(lab.hosts)})
-        each("serving_name", {name: name for name in lab.serving})
-        each("edge", {edge["zone"]: edge for edge in lab.edges})
+        if lab := _lab_at_collection():
+            each("host_name", {name: name for name in sorted(lab.hosts)})
+            each("serving_name", {name: name for name in lab.serving})
+            each("edge", {edge["zone"]: edge for edge in lab.edges})
+        else:
+            metafunc.fixturenames.insert(0, "no_lab")
     each("mode", {mode: mode for mode in PORTS})

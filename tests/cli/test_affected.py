@@ -1,11 +1,12 @@
 """Selection of proof groups from changed files."""
 
 import pytest
-from git_clones import commit, git
 from holdfast_cli.dev import affected
 from holdfast_cli.dev.proofs import GROUPS
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
+
+from tests.support.git_clones import commit, git
 
 
 def test_the_areas_table_matches_existing_files_and_covers_every_proof_group():
@@ -24,14 +25,27 @@ def test_every_role_and_runbook_selects_a_proof_group_that_runs_on_hosts():
     [
         ("docs/api.md", []),
         ("molecule/tests/proofs/test_faults.py", ["node_faults", "other_faults"]),
-        ("molecule/tests/one_file/cloud.py", ["cloud"]),
-        ("molecule/tests/conftest.py", list(GROUPS)),
+        ("tests/support/lab/cloud.py", ["tooling", "cloud"]),
+        ("molecule/tests/conftest.py", [group for group in GROUPS if group not in ("service", "tooling", "client")]),
         ("requirements.txt", list(GROUPS)),
         ("unknown/file", list(GROUPS)),
     ],
 )
 def test_a_file_selects_its_groups(file, groups):
     assert affected.groups([file]) == groups
+
+
+@pytest.mark.parametrize(
+    ("file", "group"),
+    [
+        ("app/src/holdfast/repair/membership.py", "change_zones"),
+        ("roles/redis_node/tasks/promote.yml", "failover"),
+        ("tests/support/service/cluster.py", "client"),
+        ("tests/support/lab/access.py", "links"),
+    ],
+)
+def test_a_file_selects_the_group_that_exercises_it(file, group):
+    assert group in affected.groups([file])
 
 
 @pytest.fixture
@@ -56,7 +70,17 @@ def test_changes_include_both_sides_of_a_rename_and_uncommitted_files(repository
         affected.changed_files("mian", repository)
 
 
-def test_a_fingerprint_changes_only_with_the_groups_own_files(repository):
+@pytest.mark.parametrize(
+    ("file", "outdated"),
+    [
+        ("roles/acme/old", ["acme", "backup"]),
+        ("tests/support/lab/cloud.py", ["acme", "backup"]),
+        ("molecule/tests/proofs/test_backup.py", ["backup"]),
+        ("README.md", []),
+    ],
+)
+def test_a_pass_is_outdated_by_any_change_that_could_affect_it(repository, file, outdated):
     before = {group: affected.fingerprint(group, repository) for group in ("acme", "backup")}
-    (repository / "roles/acme/old").write_text("edited")
-    assert [group for group in before if affected.fingerprint(group, repository) != before[group]] == ["acme"]
+    (repository / file).parent.mkdir(parents=True, exist_ok=True)
+    (repository / file).write_text("edited")
+    assert [group for group in before if affected.fingerprint(group, repository) != before[group]] == outdated

@@ -4,8 +4,9 @@ import shutil
 import subprocess
 
 import pytest
-from git_clones import clone, commit, git
 from holdfast_ops import checkout
+
+from tests.support.git_clones import clone, commit, git
 
 LONG_AGO = {"GIT_COMMITTER_DATE": "2020-01-01T00:00:00Z"}
 

@@ -6,8 +6,9 @@ import sys
 import sysconfig
 
 import pytest
-from loaded_ansible import ROOT
-from programs import succeeded, write_program
+
+from tests.support import ROOT
+from tests.support.programs import succeeded, write_program
 
 #: The launcher that pip writes when the interpreter's path cannot be used in a shebang.
 PROGRAM = """#!/bin/sh

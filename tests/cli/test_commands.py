@@ -12,7 +12,8 @@ from holdfast_cli.deploy import main as deploy
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab import main as lab
 from holdfast_ops import paths
-from loaded_ansible import ROOT
+
+from tests.support import ROOT
 
 
 def run_cli(line: str) -> subprocess.CompletedProcess[str]:

@@ -9,8 +9,9 @@ import control_container
 import pytest
 from holdfast_cli.dev import programs
 from holdfast_cli.lab import delay, hosts
-from loaded_ansible import ROOT
-from programs import write_program
+
+from tests.support import ROOT
+from tests.support.programs import write_program
 
 DEBIAN, UBUNTU = 'ID=debian\nVERSION_ID="12"', 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"'
 DOCKER = """#!/bin/sh

@@ -2,8 +2,8 @@
 
 import re
 
-from runs import ROOT
-from typed_commands import problem
+from tests.support import ROOT
+from tests.support.typed_commands import problem
 
 
 def test_the_units_commands_are_valid_and_the_first_checks_health():

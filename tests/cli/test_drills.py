@@ -12,18 +12,16 @@ import time
 from pathlib import Path
 
 import pytest
-from loaded_ansible import ROOT
-
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-import regions
 from holdfast_cli import playbook, progress, smoke_test
 from holdfast_cli.dev import drill_numbers, drills
 from holdfast_cli.lab import drill as lab_drill
 from holdfast_cli.lab import hosts, machine
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
-from runbook_stage import Stage
+
+from tests.support import ROOT
+from tests.support.lab import regions
+from tests.support.runbook_stage import Stage
 
 
 def record(runbook="dr_failover", **changed):

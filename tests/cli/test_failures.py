@@ -15,8 +15,9 @@ from holdfast_cli.progress import Report, answered
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.lab import inventory
-from missing_programs import require
-from programs import write_program
+
+from tests.support.missing_programs import require
+from tests.support.programs import write_program
 
 
 @pytest.fixture

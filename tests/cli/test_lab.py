@@ -6,12 +6,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-import loaded_ansible
 import pytest
 from holdfast_cli import playbook, progress, smoke_test
 from holdfast_cli.lab import delay, edges, hosts, machine, main, rollout
 from holdfast_ops import paths
-from loaded_ansible import ROOT
+
+from tests.support import ROOT, loaded_ansible
 
 
 @pytest.fixture

@@ -10,8 +10,9 @@ import subprocess
 import sys
 
 import pytest
-from loaded_ansible import ROOT
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.programs import succeeded
 
 HOSTS = ["a1,{}.11,east,a", "b1,{}.12,east,b", "c1,{}.13,east,c", "dr1,{}.14,west,d", "ops1,{}.15"]
 IMPORTS = (

@@ -5,12 +5,13 @@ import shutil
 import subprocess
 import sys
 
-import missing_programs
 import pytest
+
+from tests.support import ROOT
 
 SAMPLE = """
 import subprocess, pytest
-from missing_programs import require
+from tests.support.missing_programs import require
 @pytest.fixture(scope="module")
 def server(): subprocess.run(["redis-server"])
 def test_fixture(server): pass
@@ -24,13 +25,12 @@ def test_own_file(tmp_path): open(tmp_path / "restic")
 
 @pytest.mark.parametrize(("required", "skipped", "failures"), [("0", {"redis-server", "haproxy", "gdnsd", "restic"}, 2), ("1", set(), 7)])
 def test_missing_programs_skip_tests_unless_they_are_required(tmp_path, required, skipped, failures):
-    for name in ("support", "repositories"):
-        (tmp_path / "tests" / name).mkdir(parents=True)
-    shutil.copy(missing_programs.__file__, tmp_path / "tests/support")
+    shutil.copytree(ROOT / "tests/support", tmp_path / "tests/support")
+    (tmp_path / "tests/repositories").mkdir()
     (tmp_path / "tests/test_sample.py").write_text(SAMPLE)
     (tmp_path / "tests/repositories/test_indirect.py").write_text("def test_indirect(): pass")
-    env = {"PATH": "", "PYTHONPATH": "tests/support", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "HOLDFAST_REQUIRE_PROGRAMS": required}
-    command = [sys.executable, "-m", "pytest", "-p", "missing_programs", "-ra", "--tb=no", "--basetemp=tmp"]
+    env = {"PATH": "", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "HOLDFAST_REQUIRE_PROGRAMS": required}
+    command = [sys.executable, "-m", "pytest", "-p", "tests.support.missing_programs", "-ra", "--tb=no", "--basetemp=tmp"]
     output = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True).stdout
     assert set(re.findall(r"^SKIPPED .*?: (\S+)", output, re.M)) == skipped, output
     assert len(re.findall("^(FAILED|ERROR) ", output, re.M)) == failures, output

@@ -7,12 +7,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from git_clones import clone, commit
 from holdfast_cli.deploy import move_state
 from holdfast_cli.deploy.inventory import evaluate
-from init_arguments import ZONES, arguments
-from loaded_ansible import ROOT
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.git_clones import clone, commit
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.programs import succeeded
 
 CREATE_CA = """
 - hosts: operations

@@ -10,10 +10,11 @@ import yaml
 from holdfast_cli.deploy import given_secrets, init
 from holdfast_ops.errors import Problem
 from holdfast_ops.inventory import decisions
-from init_arguments import OPTIONS, STANDBY, ZONES, arguments
-from loaded_ansible import ROOT
-from monitoring_files import run_tool
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.init_arguments import OPTIONS, STANDBY, ZONES, arguments
+from tests.support.monitoring_files import run_tool
+from tests.support.programs import succeeded
 
 A, B, C = ZONES
 NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enumerate("abc", 1)]

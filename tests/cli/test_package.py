@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast import __version__
-from loaded_ansible import ROOT
-from operator_setup import VAULT_PASSWORD, FailingRunbook
-from plays import run
+
+from tests.support import ROOT
+from tests.support.operator_setup import VAULT_PASSWORD, FailingRunbook
+from tests.support.plays import run
 
 #: Files that the package omits. A new top-level directory must be added here or to the package.
 LEFT_OUT = re.compile(

@@ -3,7 +3,8 @@
 from unittest import mock
 
 from holdfast_cli.playbook import Watcher
-from plays import run_play
+
+from tests.support.plays import run_play
 
 
 def test_a_warning_is_shown_and_other_messages_are_not(tmp_path):

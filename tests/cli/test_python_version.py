@@ -7,8 +7,9 @@ import pytest
 from holdfast_cli import progress
 from holdfast_cli.lab import machine
 from holdfast_ops import paths
-from loaded_ansible import ROOT
-from programs import write_program
+
+from tests.support import ROOT
+from tests.support.programs import write_program
 
 LAUNCHERS = sorted(path.name for path in (ROOT / "bin").iterdir() if "holdfast_cli" in path.read_text())
 FAKED = "import runpy, sys; sys.version_info = (3, int(sys.argv[1]), 0); del sys.argv[:2]; runpy.run_path(sys.argv[0], run_name='__main__')"

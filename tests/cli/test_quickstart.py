@@ -1,28 +1,11 @@
 """The files that bin/quickstart writes. The Molecule scenario quick_try runs it with the real Compose."""
 
-import os
 import shutil
-import subprocess
 
 import pytest
-from loaded_ansible import ROOT
-from programs import succeeded, write_program
 
-
-@pytest.fixture
-def app(tmp_path):
-    root = tmp_path / "My Projects"
-    for name in ("bin", "app/compose"):
-        shutil.copytree(ROOT / name, root / name)
-    for name in (".env.example", "compose.yaml"):
-        shutil.copy(ROOT / "app" / name, root / "app")
-    write_program(root / "app/docker", '#!/bin/sh\ncase " $* " in *" $FAILING "*) exit 1 ;; esac\n')
-    return root / "app"
-
-
-def quickstart(app, failing=""):
-    env = {"PATH": f"{app}:{os.environ['PATH']}", "FAILING": failing}
-    return subprocess.run([app.parent / "bin/quickstart"], env=env, capture_output=True, text=True)
+from tests.cli.quickstart_checkout import quickstart
+from tests.support.programs import succeeded
 
 
 def test_secrets_are_distinct_private_and_generated_once(app):

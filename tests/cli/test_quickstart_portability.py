@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 import yaml
-from loaded_ansible import ROOT
-from programs import succeeded, write_program
-from test_quickstart import app, quickstart  # noqa: F401 - a fixture
+
+from tests.cli.quickstart_checkout import quickstart
+from tests.support import ROOT
+from tests.support.programs import succeeded, write_program
 
 #: bash 3.2 takes the parenthesis after a case pattern for the end of the command substitution.
 CASE_IN_SUBSTITUTION = re.compile(r"\$\((?:[^()]|\([^()]*\))*?\bcase\s[^()]*\sin\s[^()]*\)")
@@ -20,7 +21,7 @@ def test_no_script_for_macos_has_a_case_inside_a_command_substitution():
 
 
 @pytest.fixture
-def builds(app):  # noqa: F811
+def builds(app):
     def run(settings: str = "", failing: str = "") -> list[list[str]]:
         """The arguments of each build, after adding `settings` to .env."""
         succeeded(quickstart(app))
@@ -33,7 +34,7 @@ def builds(app):  # noqa: F811
     return run
 
 
-def test_buildx_builds_the_images_of_the_compose_file_with_the_users_settings(app, builds):  # noqa: F811
+def test_buildx_builds_the_images_of_the_compose_file_with_the_users_settings(app, builds):
     calls = builds('export BUILD_NETWORK = host # DNS\r\nBASE_IMAGE=mirror/debian\nEXTRA_CA_FILE="our ca.pem"\r\n')
     services = yaml.safe_load((ROOT / "app/compose.yaml").read_text())["services"].values()
     expected = {service["image"]: (app / service["build"]["context"]).resolve() for service in services}

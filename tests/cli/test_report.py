@@ -4,7 +4,7 @@ import json
 import subprocess
 import time
 
-from runs import ROOT
+from tests.support import ROOT
 
 
 def put(directory, name, **more):

@@ -7,8 +7,9 @@ from dataclasses import replace
 
 import pytest
 from holdfast_cli.deploy import ssh
-from programs import write_program
-from ssh_hosts import Servers
+
+from tests.support.programs import write_program
+from tests.support.ssh_hosts import Servers
 
 ADDRESS = "127.0.0.11"
 

@@ -9,8 +9,9 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 from holdfast_cli.deploy import yaml_list
-from loaded_ansible import ROOT
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.programs import succeeded
 
 VAULT = VaultLib([("default", VaultSecret(b"the vault password"))])
 HASHES = {name: hashlib.sha256(name.encode()).hexdigest() for name in ("read", "write", "admin", "runbooks", "legacy")}

@@ -6,8 +6,9 @@ import sys
 
 import pytest
 from holdfast_cli.deploy import upkeep
-from runs import ROOT
-from typed_commands import problem
+
+from tests.support import ROOT
+from tests.support.typed_commands import problem
 
 ORDER = ["health", "images", "run", "site", "prune_images", "verify", "monitoring"]
 #: A stub for holdfast-deploy that fails at the given step.

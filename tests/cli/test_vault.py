@@ -7,11 +7,12 @@ import re
 import subprocess
 
 import pytest
-from git_clones import clone, commit, git
 from holdfast_ops.errors import Problem
 from holdfast_ops.vault import PATH, leftovers, pipe, revocations
 from holdfast_ops.vault.file import Vault
 from holdfast_ops.vault.keys import Key
+
+from tests.support.git_clones import clone, commit, git
 
 DEV, PROD = Key(b"development", "dev"), Key(b"production", "prod")
 

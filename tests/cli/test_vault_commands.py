@@ -11,11 +11,13 @@ import subprocess
 import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from git_clones import commit, git
 from holdfast_cli.deploy import init
-from init_arguments import ZONES, arguments
-from loaded_ansible import ROOT, playbook
-from programs import succeeded, write_program
+
+from tests.support import ROOT
+from tests.support.git_clones import commit, git
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
 
 PROD = VaultLib([("prod", VaultSecret(b"password of prod"))])
 VAULT = "prod/group_vars/all/vault.yml"

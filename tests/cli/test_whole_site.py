@@ -9,10 +9,11 @@ import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 from holdfast_cli.deploy import site
 from holdfast_ops.errors import Problem
-from host_variables import add_vault
-from own_host import PATH
-from programs import succeeded
-from ssh_hosts import Servers
+
+from tests.support.host_variables import add_vault
+from tests.support.own_host import PATH
+from tests.support.programs import succeeded
+from tests.support.ssh_hosts import Servers
 
 #: Makes preflight fail, so that the run stops before it changes a host.
 NO_ADMINS = '{"firewall_admin_networks": []}'

@@ -8,7 +8,8 @@ import subprocess
 import pytest
 import yaml
 from holdfast_cli.dev import proofs, tests
-from loaded_ansible import ROOT
+
+from tests.support import ROOT
 
 WORKFLOW = ROOT / ".github/workflows/test.yml"
 PROOFS = [[f"proofs {name}"] for name in proofs.GROUPS]

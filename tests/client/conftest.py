@@ -18,11 +18,10 @@ from types import SimpleNamespace
 import pytest
 from holdfast_client import Client
 from holdfast_client.command import main
-from loaded_ansible import ROOT
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-from cluster import TOKENS, Cluster, wait_for
+from tests.support import ROOT
+from tests.support.service.cluster import TOKENS, Cluster
+from tests.support.waiting import wait_for
 
 
 class Service(Cluster):

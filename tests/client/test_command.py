@@ -12,8 +12,9 @@ import time
 
 import pytest
 from holdfast_client import export_file, transfer
-from programs import succeeded
-from redis_tasks import port_of, running_node
+
+from tests.support.programs import succeeded
+from tests.support.redis_tasks import port_of, running_node
 
 #: Runs the command, and prints its peak memory. ru_maxrss would include that of pytest.
 MEASURED = """import re, sys; from holdfast_client.command import main

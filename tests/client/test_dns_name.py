@@ -12,9 +12,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 
 import pytest
-from authority import Authority, pem
 from holdfast_client import Client, OutcomeUnknown, Refused, Unavailable, addresses, endpoint, transport
-from local_servers import until
+
+from tests.support.authority import Authority, pem
+from tests.support.local_servers import until
 
 NAME = "kv.holdfast.test"
 RESPONSES = {

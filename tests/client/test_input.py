@@ -4,8 +4,9 @@ import contextlib
 
 import pytest
 from holdfast_client import arguments, export_file, redis_source
-from local_servers import free_port, until
-from redis_tasks import port_of, running_node
+
+from tests.support.local_servers import free_port, until
+from tests.support.redis_tasks import port_of, running_node
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from holdfast_client import ConditionFailed, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Refused, Unavailable
-from loaded_ansible import ROOT
-from local_servers import free_port, http_server, until
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port, http_server, until
+from tests.support.programs import succeeded
 
 
 def increment(value):

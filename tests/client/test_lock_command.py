@@ -14,7 +14,8 @@ from types import SimpleNamespace
 
 import pytest
 from holdfast_client import keeper, lock_command
-from local_servers import free_port, until
+
+from tests.support.local_servers import free_port, until
 
 LOCK = [sys.executable, "-m", "holdfast_client", "lock"]
 BUSY, UNAVAILABLE, LOST = 75, 69, 79

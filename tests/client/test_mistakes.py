@@ -14,7 +14,8 @@ from pathlib import PurePosixPath
 
 import pytest
 from holdfast_client import Client, OutcomeUnknown, Refused, Unavailable
-from local_servers import certificate, create_ca
+
+from tests.support.local_servers import certificate, create_ca
 
 
 def test_keys_and_versions_can_be_bytes(service):

@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
-from loaded_ansible import ROOT
-from missing_programs import require
+
+from tests.support import ROOT
+from tests.support.missing_programs import require
 
 pytestmark = pytest.mark.long
 
@@ -37,6 +38,11 @@ RELEASES: dict[str, list[Difference]] = {
         ),
     ],
 }
+#: The helper modules that the releases' tests import, by their names then.
+HELPERS = {
+    "cluster": "tests.support.service.cluster",
+    **{name: f"tests.support.{name}" for name in ("authority", "loaded_ansible", "local_servers", "programs", "redis_tasks")},
+}
 #: The releases' round trips default to as many as a million keys. test_command.py checks memory use at full size.
 KEYS = "2000"
 
@@ -45,6 +51,8 @@ def run_tests(release: str, place: Path, *arguments: str) -> subprocess.Complete
     """Only tests/client is the release's. The configuration, and so the import path and the shared fixtures, is this checkout's."""
     archive = subprocess.check_output(["git", "archive", f"{release}:tests/client"], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", place], input=archive, check=True)
+    for name, module in HELPERS.items():
+        (place / f"{name}.py").write_text(f"from {module} import *\n")
     for difference in RELEASES[release]:
         text = (place / difference.file).read_text()
         assert text.count(difference.old) == 1, difference

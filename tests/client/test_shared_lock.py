@@ -10,8 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 import holdfast_client
 import pytest
 from holdfast_client import LockLost, LockTimeout, Unavailable
-from local_servers import free_port, until
-from programs import succeeded
+
+from tests.support.local_servers import free_port, until
+from tests.support.programs import succeeded
 
 
 @pytest.fixture

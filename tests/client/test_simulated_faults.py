@@ -5,7 +5,8 @@ import contextlib
 import pytest
 from greenlet import getcurrent
 from holdfast_client import HoldfastError, LockBusy, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
-from virtual_network import Key, World
+
+from tests.client.virtual_network import Key, World
 
 SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(3_000, marks=pytest.mark.long)])
 

@@ -5,7 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from holdfast_client import Refused
-from local_servers import until
+
+from tests.support.local_servers import until
 
 
 @pytest.fixture

@@ -5,9 +5,11 @@ import os
 
 import pytest
 import yaml
-from loaded_ansible import ROOT, playbook
-from plays import LOCAL
-from programs import write_program
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.plays import LOCAL
+from tests.support.programs import write_program
 
 LONG = pytest.mark.long
 

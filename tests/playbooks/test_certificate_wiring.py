@@ -7,10 +7,12 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_cli.deploy import init
-from host_variables import add_vault, resolve
-from init_arguments import STANDBY, ZONES, arguments
-from loaded_ansible import ROOT, playbook
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault, resolve
+from tests.support.init_arguments import STANDBY, ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded
 
 ACME = {"acme_directory_url": "https://127.0.0.1:1/directory", "acme_accepts_terms": True}
 

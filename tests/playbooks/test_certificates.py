@@ -9,13 +9,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from authority import Authority, Given, Key, pem
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID
-from loaded_ansible import ROOT
-from loaded_python import ansible_vault
-from plays import run_play
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.authority import Authority, Given, Key, pem
+from tests.support.loaded_python import ansible_vault
+from tests.support.plays import run_play
+from tests.support.programs import succeeded
 
 NAME, PASSPHRASE = "kv.example.net", "a passphrase for one test"
 PLAY = """

@@ -8,9 +8,10 @@ import pytest
 import yaml
 from holdfast_cli.deploy import init
 from holdfast_cli.deploy.inventory import read_inventory
-from init_arguments import STANDBY, ZONES, arguments
-from loaded_ansible import ROOT
-from plays import play
+
+from tests.support import ROOT
+from tests.support.init_arguments import STANDBY, ZONES, arguments
+from tests.support.plays import play
 
 DEFAULT_PORT = re.compile(r"\b500[12]\b")
 #: These name the ports inside the edge's container, which never change.

@@ -5,9 +5,10 @@ import re
 
 import pytest
 import yaml
-from loaded_ansible import playbook
-from plays import LOCAL
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.plays import LOCAL
 
 PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
 NODES, SERVICE = (PLAYS[name] for name in ("Deploy the Redis nodes", "Deploy the app instances and edges"))

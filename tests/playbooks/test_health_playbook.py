@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 from holdfast_cli.deploy import upkeep
-from loaded_ansible import ROOT, playbook
-from programs import write_program
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import write_program
 
 
 def health(place: Path, *arguments: str, script: str = "echo 'the engine says {{ 7*7 }}' >&2; exit 2", code: int = 2) -> str:

@@ -12,7 +12,9 @@ from typing import Any
 
 import pytest
 import yaml
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 #: The first release's inventories, file by file. This needs the Git history: in a shallow clone, run git fetch --unshallow.
 ARCHIVE = subprocess.check_output(["git", "archive", "f06a5c5:inventories", "*/hosts.yml", "*/state.py", "*/group_vars/*"], cwd=ROOT)

@@ -9,10 +9,12 @@ import subprocess
 import pytest
 import yaml
 from holdfast_cli.deploy import init
-from host_variables import add_vault, resolve
-from init_arguments import arguments
-from loaded_ansible import ROOT, playbook
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault, resolve
+from tests.support.init_arguments import arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded
 
 #: Both regions use the same private addresses.
 HOSTS = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enumerate("abc", 1)]

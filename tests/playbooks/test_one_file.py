@@ -8,10 +8,12 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_cli.deploy import init
-from host_variables import add_vault, resolve
-from init_arguments import STANDBY, ZONES, arguments
-from loaded_ansible import ROOT, playbook
-from programs import succeeded, write_program
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault, resolve
+from tests.support.init_arguments import STANDBY, ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
 
 #: Host pattern -> roles. Ansible validates the arguments of imported roles regardless of --tags.
 ROLES = {

@@ -6,7 +6,8 @@ Each case is a host in a single playbook run.
 import re
 
 import pytest
-from plays import run_play
+
+from tests.support.plays import run_play
 
 PLAY = """
 - hosts: all

@@ -10,10 +10,12 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_cli.deploy import init
-from init_arguments import ZONES, arguments
-from loaded_ansible import ROOT, playbook
-from loaded_python import ansible_vault, python
-from programs import succeeded
+
+from tests.support import ROOT
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.loaded_python import ansible_vault, python
+from tests.support.programs import succeeded
 
 
 @pytest.fixture

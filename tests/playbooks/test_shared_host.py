@@ -6,8 +6,10 @@ import stat
 
 import pytest
 import yaml
-from host_variables import add_vault, resolve
-from redis_tasks import ROOT, run, task
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault, resolve
+from tests.support.redis_tasks import run, task
 
 SHARED, OTHER = "a1.east.example.net", "b1.east.example.net"
 

@@ -10,11 +10,14 @@ from contextlib import contextmanager
 
 import pytest
 import yaml
-from loaded_ansible import ROOT, playbook
-from plays import LOCAL
-from programs import succeeded, write_program
-from real_regions import ssh, wait_for
-from role_modules import copy_common
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.plays import LOCAL
+from tests.support.programs import succeeded, write_program
+from tests.support.real_regions import ssh
+from tests.support.role_modules import copy_common
+from tests.support.waiting import wait_for
 
 __all__ = ["ssh"]  # a fixture
 pytestmark = pytest.mark.long

@@ -9,7 +9,9 @@ import sys
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.release import __version__
-from runs import ROOT, Runs
+
+from tests.support import ROOT
+from tests.support.runs import Runs
 
 #: Runs the real ansible-playbook with a fake version number, taken from the first argument.
 FAKED = """

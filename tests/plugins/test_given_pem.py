@@ -10,10 +10,11 @@ import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import lookup_loader
-from authority import Authority, Given, pem
 from cryptography.hazmat.primitives.asymmetric import rsa
-from loaded_ansible import ROOT
-from plays import run_play
+
+from tests.support import ROOT
+from tests.support.authority import Authority, Given, pem
+from tests.support.plays import run_play
 
 NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))

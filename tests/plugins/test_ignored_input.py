@@ -5,9 +5,11 @@ import subprocess
 
 import pytest
 from holdfast_cli.deploy import init
-from host_variables import add_vault
-from init_arguments import STANDBY, ZONES, arguments
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.init_arguments import STANDBY, ZONES, arguments
+from tests.support.loaded_ansible import playbook
 
 HOSTS = """
 [region_east]

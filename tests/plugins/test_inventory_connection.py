@@ -5,9 +5,10 @@ import shutil
 
 import pytest
 import yaml
-from loaded_ansible import playbook
-from programs import succeeded
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded
 
 #: Any of these would make a local task fail. Nothing listens on port 1.
 FOR_ALL = {

@@ -4,7 +4,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 SECRET = "9f1c4a77e0b24d5c8a3e"
 

@@ -1,12 +1,13 @@
 """An inventory works inside a Git working directory, despite unrelated files and converted line endings."""
 
 import pytest
-from git_clones import clone, commit, git
 from holdfast_cli.deploy import init
 from holdfast_ops.inventory.inventory_archive import Archive
-from init_arguments import ZONES, arguments
-from loaded_ansible import playbook
-from programs import succeeded, write_program
+
+from tests.support.git_clones import clone, commit, git
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
 
 SECRET = "9f1c4a77e0b24d5c" * 4
 OTHERS = {

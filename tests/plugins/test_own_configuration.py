@@ -4,9 +4,10 @@ import re
 import subprocess
 
 import pytest
-from init_arguments import ZONES, arguments
-from operator_setup import BIN
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.operator_setup import BIN
 
 #: An operator's playbook that imports a Holdfast playbook, and then runs a play with its own group_vars.
 WRAPPER = f"""

@@ -4,7 +4,7 @@ import os
 import re
 import subprocess
 
-from runs import ROOT
+from tests.support import ROOT
 
 PLAY = """
 - hosts: all

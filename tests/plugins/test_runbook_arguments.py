@@ -12,9 +12,11 @@ import pytest
 from ansible.parsing.splitter import parse_kv
 from holdfast.escaping import printable
 from holdfast_ops.runbook import arguments, declaration, evidence_text, extra_vars
-from loaded_ansible import playbook
-from runbook_stage import RUNBOOK_ARGUMENTS, Stage
-from runs import ROOT, Runs
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage
+from tests.support.runs import Runs
 
 #: A runbook that saves the arguments as a task sees them. It then fails, so that the test can check `reason` during the rollback.
 RUNBOOK = """

@@ -4,10 +4,12 @@ import shlex
 import subprocess
 
 import pytest
-from operator_setup import VAULT_PASSWORD, FailingRunbook
-from own_host import OwnHost
-from programs import write_program
-from runs import REASON, ROOT
+
+from tests.support import ROOT
+from tests.support.operator_setup import VAULT_PASSWORD, FailingRunbook
+from tests.support.own_host import OwnHost
+from tests.support.programs import write_program
+from tests.support.runs import REASON
 
 #: Asks for a password the way sudo does for Ansible, and runs the command as the same user.
 SUDO = """#!/bin/sh

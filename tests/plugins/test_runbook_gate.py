@@ -2,8 +2,10 @@
 
 import pytest
 from holdfast_ops.runbook import validation
-from loaded_ansible import playbook
-from runbook_stage import ROLE_FACTS, ROOT, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.runbook_stage import ROLE_FACTS, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
 
 RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
 #: `bin/test` covers dr_failover, and `bin/test proofs` the other runbooks.

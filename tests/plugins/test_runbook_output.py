@@ -12,9 +12,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from init_arguments import ZONES, arguments
-from programs import write_program
-from runs import ROOT, Runs
+
+from tests.support import ROOT
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.programs import write_program
+from tests.support.runs import Runs
 
 #: holdfast-deploy, taking its runbooks from the test's directory.
 LAUNCHER = f"""#!{sys.executable}

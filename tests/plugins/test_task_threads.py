@@ -5,7 +5,7 @@ import re
 import signal
 import subprocess
 
-from runs import ROOT
+from tests.support import ROOT
 
 SAME = """
 - hosts: all

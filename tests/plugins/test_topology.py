@@ -6,7 +6,9 @@ import pytest
 import yaml
 from ansible.errors import AnsibleError
 from holdfast_ops.topology import Topology
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 EAST = {f"e{zone}": {"ansible_host": f"192.0.2.{zone}", "zone": zone, "node_number": number} for zone, number in ((3, 4), (1, 1), (2, 2))}
 WEST = {"w1": {"ansible_host": "198.51.100.1", "zone": 1}}

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from conftest import ROOT
+
+from tests.support import ROOT
 
 GENERATOR = runpy.run_path(str(ROOT / "cli/holdfast_cli/dev/alert_pages.py"))
 RULES, PAGES, CODES = (GENERATOR[name] for name in ("RULES", "PAGES", "CODES"))

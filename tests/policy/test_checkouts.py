@@ -4,8 +4,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from conftest import ROOT
 from holdfast_cli.dev.lint import project_files
+
+from tests.support import ROOT
 
 
 def git(place: Path, *arguments: str | Path) -> str:

@@ -3,8 +3,9 @@
 import re
 from pathlib import Path
 
-from conftest import Break, rule_tests
 from holdfast_cli.dev.lint import project_files
+
+from tests.policy.rules import Break, rule_tests
 
 MARKER = re.compile(rb"^(<{7}|={7}|>{7})( |$)", re.M)
 

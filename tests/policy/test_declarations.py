@@ -3,10 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from conftest import ROOT
 from holdfast.server.routes import ALL, ViewRoute
 from holdfast.settings import DECLARED, Setting
 from holdfast_cli.dev.declarations import generate
+
+from tests.support import ROOT
 
 
 def outdated(settings=(), routes=()):

@@ -2,7 +2,7 @@
 
 import re
 
-from conftest import Break, rule_tests
+from tests.policy.rules import Break, rule_tests
 
 #: Commands that change nothing. leftovers and find_slow make changes only when given remove, out= or back=.
 READ_ONLY = re.compile(r" --check\b|^holdfast-deploy (health|leftovers|run find_slow) (?!.*(remove|out=|back=))")

@@ -6,8 +6,9 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from conftest import ROOT, SECRET, Break, rule_tests
-from role_sources import load
+from tests.policy.rules import SECRET, Break, rule_tests
+from tests.support import ROOT
+from tests.support.role_sources import load
 
 REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # may be empty when its feature is off
 LOOKS_SECRET = re.compile(r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S)

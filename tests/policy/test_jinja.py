@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-from conftest import rule_tests
-from role_sources import MESSAGES, load, strings
+from tests.policy.rules import rule_tests
+from tests.support.role_sources import MESSAGES, load, strings
 
 LOOP = re.compile(r"\{%[-+]?\s*(for|macro)\b")
 MUTATION = re.compile(r"\{%[-+]?\s*(do\b|set\s+(_|\w+\.\w+)\s*=)|\{[{%].*\.(append|extend|insert|update|setdefault|pop|remove)\(", re.S)

@@ -4,8 +4,10 @@ import re
 from pathlib import Path
 
 import pytest
-from conftest import ROOT, Break, rule_tests
-from role_sources import roles
+
+from tests.policy.rules import Break, rule_tests
+from tests.support import ROOT
+from tests.support.role_sources import roles
 
 ANSIBLE = ("playbooks", "plugins", "roles", "runbooks")
 EVERYWHERE = ("bin", "cli", "lib", *ANSIBLE)

@@ -2,8 +2,9 @@
 
 import re
 
-from conftest import rule_tests
 from holdfast_cli.dev.lint import project_files
+
+from tests.policy.rules import rule_tests
 
 
 def anchors(page):

@@ -9,8 +9,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import ROOT, break_tree
-from role_sources import load, tasks
+
+from tests.policy.rules import break_tree
+from tests.support import ROOT
+from tests.support.role_sources import load, tasks
 
 PINNED = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 

@@ -4,8 +4,9 @@ import re
 from pathlib import Path
 from typing import Any
 
-from conftest import ROOT, Break, rule_tests
-from role_sources import load, role_tasks, roles, tasks
+from tests.policy.rules import Break, rule_tests
+from tests.support import ROOT
+from tests.support.role_sources import load, role_tasks, roles, tasks
 
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Release", "Close"]
 HEADER = ["When to use", "When not to use", "Impact", "Duration", "Rollback", "Command"]

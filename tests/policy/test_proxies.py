@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from conftest import ROOT
-from role_sources import role_tasks, roles
+from tests.support import ROOT
+from tests.support.role_sources import role_tasks, roles
 
 
 def requests_use_no_proxy(root: Path) -> list[str]:

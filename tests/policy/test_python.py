@@ -3,7 +3,8 @@
 import ast
 from pathlib import Path
 
-from conftest import ROOT, Break, rule_tests
+from tests.policy.rules import Break, rule_tests
+from tests.support import ROOT
 
 #: Layers, lowest first. A package or top-level module may import only from earlier lines.
 ORDER = """

@@ -7,9 +7,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from conftest import ROOT, break_tree
 from holdfast.cli import arguments_parser
-from public_names import load
+
+from tests.policy.rules import break_tree
+from tests.support import ROOT
+from tests.support.public_names import load
 
 #: The negative control: a scope, a name in it, and the files in which to rename it.
 RENAMES = [

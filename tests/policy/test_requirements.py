@@ -7,11 +7,13 @@ import tomllib
 from pathlib import Path
 
 import ansible_patches
-from conftest import ROOT, Break, rule_tests
 from holdfast_cli import NEWEST_PYTHON, OLDEST_PYTHON
 from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
-from role_sources import load
+
+from tests.policy.rules import Break, rule_tests
+from tests.support import ROOT
+from tests.support.role_sources import load
 
 COLLECTIONS = Path(sysconfig.get_path("purelib")) / "ansible_collections"
 LOCKS = ["requirements.txt", "app/requirements.txt", "app/requirements-build.txt"]

@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-from conftest import Break, rule_tests
-from role_sources import load, role_tasks, roles, specs, strings, tasks, templates
+
+from tests.policy.rules import Break, rule_tests
+from tests.support.role_sources import load, role_tasks, roles, specs, strings, tasks, templates
 
 #: A use of hostvars, and the variable that is read from it, if the expression names one.
 HOSTVARS = re.compile(r"\bhostvars\b(?:(?:,\s*\[?|\)\s*\|\s*(?:\w+attr\(|map\(attribute=))'(\w+))?")

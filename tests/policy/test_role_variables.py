@@ -2,8 +2,10 @@
 
 import shutil
 
-from conftest import ROOT, break_tree
 from holdfast_cli.dev.role_variables import PAGE, generate
+
+from tests.policy.rules import break_tree
+from tests.support import ROOT
 
 
 def test_the_reference_is_current():

@@ -6,8 +6,10 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-from conftest import ROOT, SECRET, Break, rule_tests
-from role_sources import load, role_tasks, roles, specs, tasks, templates
+
+from tests.policy.rules import SECRET, Break, rule_tests
+from tests.support import ROOT
+from tests.support.role_sources import load, role_tasks, roles, specs, tasks, templates
 
 WANTS_UNIT = re.compile(r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size")
 UNITS = re.compile(r"_(seconds|ms|minutes|hours|days|bytes)$")

@@ -1,19 +1,19 @@
 """Repository access for each backend: the credential files, restic's command line and the preflight checks."""
 
 import json
-import os
 import re
 import stat
 import subprocess
 
 import pytest
-from authority import Authority, pem
-from backup_host import Host
-from plays import run_play
-from programs import write_program
-from servers import new_key
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
+from tests.support.authority import Authority, pem
+from tests.support.plays import run_play
+from tests.support.programs import write_program
+from tests.support.repositories.backup_host import Host
+from tests.support.repositories.servers import new_key
+
+pytestmark = pytest.mark.root  # the files are root's
 
 #: A fake restic that records its arguments and environment.
 SPY = """#!/usr/bin/python3

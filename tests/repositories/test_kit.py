@@ -14,16 +14,18 @@ from pathlib import Path
 
 import pytest
 import yaml
-from backup_host import Host
 from holdfast_cli.deploy import init
 from holdfast_ops import checklist
-from host_variables import add_vault
-from init_arguments import ZONES, arguments
-from loaded_ansible import ROOT, playbook
-from programs import succeeded, write_program
-from servers import served
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
+from tests.support.repositories.backup_host import Host
+from tests.support.repositories.servers import served
+
+pytestmark = pytest.mark.root  # the files are root's
 VAULT_PASSWORD = "a vault password with = and # in it"
 STORE, CHECK = (
     {"ansible.builtin.import_role": {"name": "backup", "tasks_from": "inventory"}},

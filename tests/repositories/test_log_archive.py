@@ -7,7 +7,6 @@ import base64
 import gzip
 import hashlib
 import json
-import os
 import subprocess
 import time
 from collections.abc import Iterator
@@ -16,11 +15,13 @@ from pathlib import Path
 from types import ModuleType, SimpleNamespace
 
 import pytest
-from backup_host import PASSWORD, ROOT, Host, load
-from programs import write_program
-from servers import free_port
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
+from tests.support import ROOT
+from tests.support.programs import write_program
+from tests.support.repositories.backup_host import PASSWORD, Host, load
+from tests.support.repositories.servers import free_port
+
+pytestmark = pytest.mark.root  # the files are root's
 DAY, HOUR = 86400, 3600
 #: A restic wrapper that dates snapshots by the fake clock.
 RESTIC = """#!/bin/sh

@@ -7,11 +7,13 @@ from pathlib import Path
 from subprocess import PIPE
 
 import pytest
-from authority import Authority, pem
-from backup_host import ROOT, Host, load
-from servers import KINDS, served
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="servers run as users of their own, and files are root's, which needs root")
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.repositories.backup_host import Host, load
+from tests.support.repositories.servers import KINDS, served
+
+pytestmark = pytest.mark.root  # servers run as users of their own, and files are root's
 
 
 @pytest.fixture(scope="module", params=KINDS)

@@ -1,22 +1,22 @@
 """How a recovery finds backups in distant, large or faulty repositories. Uses the real restic and real servers."""
 
 import json
-import os
 import sys
 import time
 from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from authority import Authority, pem
-from backup_host import PASSWORD, Host
-from delayed_link import delayed
-from history import THREE_DAYS, History
-from programs import succeeded
-from role_modules import load
-from servers import KINDS, new_key, served
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the SSH server runs as another user, which needs root")
+from tests.support.authority import Authority, pem
+from tests.support.programs import succeeded
+from tests.support.repositories.backup_host import PASSWORD, Host
+from tests.support.repositories.delayed_link import delayed
+from tests.support.repositories.history import THREE_DAYS, History
+from tests.support.repositories.servers import KINDS, new_key, served
+from tests.support.role_modules import load
+
+pytestmark = pytest.mark.root  # the SSH server runs as another user
 SURVEY = load("recovery", "recovery_survey")
 REPOSITORY = sys.modules[SURVEY.opened.__module__]
 every_kind = pytest.mark.parametrize("site", KINDS, indirect=True)

@@ -8,16 +8,18 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from backup_host import PASSWORD, ROOT, load
-from local_servers import until
-from programs import succeeded, write_program
-from test_retention import LOCK, operations  # noqa: F401 - a fixture
+
+from tests.repositories.operations_host import LOCK
+from tests.support import ROOT
+from tests.support.local_servers import until
+from tests.support.programs import succeeded, write_program
+from tests.support.repositories.backup_host import PASSWORD, load
 
 pytestmark = pytest.mark.long
 
 
 @pytest.fixture
-def host(operations):  # noqa: F811
+def host(operations):
     host = operations.host
     host.repository = operations.repositories / "a1"
     host.access.mkdir()

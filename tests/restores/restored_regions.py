@@ -12,12 +12,13 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from backups import Backups
-from cluster import PASSWORD, TOKENS, App, wait_for
-from loaded_ansible import playbook
-from programs import succeeded, write_program
-from restored import Restorable  # the integration tests' region
-from restores import ROOT
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
+from tests.support.service.backups import Backups
+from tests.support.service.cluster import PASSWORD, TOKENS, App
+from tests.support.service.restored import Restorable  # the integration tests' region
+from tests.support.waiting import wait_for
 
 IMAGE = "holdfast@sha256:0"
 DOCKER = r"""#!/usr/bin/python3

@@ -9,21 +9,19 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from loaded_ansible import ROOT, playbook
-from programs import succeeded, write_program
-
-sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
-
-from backup_host import PASSWORD as REPOSITORY_PASSWORD  # noqa: E402
-from backup_host import Host  # noqa: E402
-from backups import Backups, moment, next_second  # noqa: E402
-from cluster import COMMAND_TIMEOUT_SEC, PASSWORD, TOKENS, App, Cluster, Node, loaded, wait_for  # noqa: E402
-from servers import KINDS, S3, Sshd, served  # noqa: E402
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded, write_program
+from tests.support.repositories.backup_host import PASSWORD as REPOSITORY_PASSWORD
+from tests.support.repositories.backup_host import Host
+from tests.support.repositories.servers import KINDS, S3, Sshd, served
+from tests.support.service.backups import Backups, moment, next_second
+from tests.support.service.cluster import COMMAND_TIMEOUT_SEC, PASSWORD, TOKENS, App, Cluster, Node, loaded
+from tests.support.waiting import wait_for
 
 DOCKER = r"""#!/usr/bin/python3
 import json, os, pathlib, signal, subprocess, sys, time

@@ -1,16 +1,11 @@
 """After the switch to data format 2, the restore runbooks accept backups in both formats."""
 
-import sys
-
 import pytest
 from holdfast_client import Client
-from loaded_ansible import ROOT
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-from backups import moment
-from cluster import TOKENS
-from restored_regions import RestoredRegion, wait_for
+from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.support.service.backups import moment
+from tests.support.service.cluster import TOKENS
 
 
 @pytest.fixture

@@ -1,15 +1,11 @@
 """runbooks/heal_data.yml on real nodes: it shows the differences, heals them after confirmation, and compares again."""
 
-import sys
 import time
 from collections.abc import Iterator
 
 import pytest
-from loaded_ansible import ROOT
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-from restored_regions import RestoredRegion
+from tests.restores.restored_regions import RestoredRegion
 
 
 @pytest.fixture(scope="module")

@@ -4,18 +4,14 @@ import json
 import os
 import re
 import subprocess
-import sys
 
 import pytest
 import redis
-from loaded_ansible import ROOT
-from local_servers import until
-from programs import write_program
-from role_modules import load
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-from restored_regions import DOCKER, IMAGE
+from tests.restores.restored_regions import DOCKER, IMAGE
+from tests.support.local_servers import until
+from tests.support.programs import write_program
+from tests.support.role_modules import load
 
 MODULE = load("restore_region", "restore_region_load")
 MIB = 1024 * 1024

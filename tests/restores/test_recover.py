@@ -5,19 +5,16 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from loaded_ansible import ROOT, playbook
-from programs import write_program
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-sys.path.insert(0, str(ROOT / "tests/repositories"))
-
-from backups import moment
-from history import History
-from restored_regions import RestoredRegion, wait_for
+from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import write_program
+from tests.support.repositories.history import History
+from tests.support.service.backups import moment
 
 pytestmark = pytest.mark.long
 PASSWORD, EPOCH = "the password of the repositories", 12

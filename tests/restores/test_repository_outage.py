@@ -7,18 +7,18 @@ import subprocess
 import sys
 
 import pytest
-from loaded_ansible import ROOT
-from programs import succeeded, write_program
-from restores import Backups, Cluster, next_second
-from role_modules import load_file
+
+from tests.restores.restores import Backups, Cluster, next_second
+from tests.support import ROOT
+from tests.support.programs import succeeded, write_program
+from tests.support.role_modules import load_file
+from tests.support.service.backups import rewrite, write
 
 pytestmark = pytest.mark.long
 WRITTEN = 1 << 20
 
 
 def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restorable(tmp_path, monkeypatch):
-    from backups import rewrite, write  # importing `restores` puts this module on sys.path
-
     cluster = Cluster(tmp_path)
     cluster.nodes["db_g1"].extra = ["aof-timestamp-enabled yes"]
     access, store = tmp_path / "access", tmp_path / "store/db_g1"

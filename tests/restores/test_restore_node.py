@@ -1,11 +1,11 @@
 """runbooks/restore_node.yml end to end on real nodes: restore, undo and refusals."""
 
-import os
-
 import pytest
-from restores import running, wait_for
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the role gives files to the node's user, which needs root")
+from tests.restores.restores import running
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.root  # the role gives files to the node's user
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Close"]
 
 

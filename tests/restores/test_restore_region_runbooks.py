@@ -2,17 +2,13 @@
 
 import json
 import shutil
-import sys
 from collections.abc import Iterator
 
 import pytest
-from loaded_ansible import ROOT
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-from backups import moment
-from restored_regions import RestoredRegion, wait_for
-from restores import west_fenced
+from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.restores.restores import west_fenced
+from tests.support.service.backups import moment
 
 PARTIAL_ADOPTION = """
 from holdfast.cli import main

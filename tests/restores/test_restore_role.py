@@ -9,13 +9,14 @@ import shutil
 import subprocess
 
 import pytest
-from loaded_ansible import playbook
-from local_servers import until
-from programs import write_program
-from restores import KINDS, moment, next_second, repository, running, west_fenced
-from role_modules import load_file
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the role gives files to the node's user, which needs root")
+from tests.restores.restores import KINDS, moment, next_second, repository, running, west_fenced
+from tests.support.loaded_ansible import playbook
+from tests.support.local_servers import until
+from tests.support.programs import write_program
+from tests.support.role_modules import load_file
+
+pytestmark = pytest.mark.root  # the role gives files to the node's user
 
 
 def load_module():

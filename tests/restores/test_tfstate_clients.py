@@ -11,23 +11,21 @@ import time
 import pytest
 import requests
 import yaml
-from authority import Authority, pem
-from edge_config import haproxy_config, on_loopback
 from holdfast_client import Client
-from loaded_ansible import ROOT
-from local_servers import listens, until
-from plays import run_play
-from programs import succeeded
-from tfstate_project import MANUAL_URL, NAME, URL, installed, manual
-from tfstate_steps import Steps, failed
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
-
-import cluster
-from backups import moment
-from restored_regions import RestoredRegion
-from states import state
-from two_regions import NAMES, Regions
+from tests.restores.restored_regions import RestoredRegion
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.edge_config import haproxy_config, on_loopback
+from tests.support.local_servers import listens, until
+from tests.support.plays import run_play
+from tests.support.programs import succeeded
+from tests.support.service import cluster
+from tests.support.service.backups import moment
+from tests.support.service.states import state
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.tfstate_project import MANUAL_URL, NAME, URL, installed, manual
+from tests.support.tfstate_steps import Steps, failed
 
 pytestmark = pytest.mark.long
 ENCRYPTION = """

@@ -3,12 +3,12 @@
 import os
 
 import pytest
-import redis_tasks
 import yaml
 from holdfast_cli.playbook import Watcher
-from plays import run_play
-from programs import write_program
-from runs import ROOT
+
+from tests.support import ROOT, redis_tasks
+from tests.support.plays import run_play
+from tests.support.programs import write_program
 
 OLD, NEW = "the-old-secret-password", "the-new-secret-password"
 

@@ -10,8 +10,9 @@ from pathlib import Path
 
 import pytest
 import yaml
-from loaded_ansible import ROOT
-from plays import run_play
+
+from tests.support import ROOT
+from tests.support.plays import run_play
 
 LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); sys.stdin.read()"
 

@@ -15,8 +15,9 @@ from ansible.plugins.loader import filter_loader, init_plugin_loader
 from ansible.template import Templar, trust_as_template
 from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
-from loaded_ansible import ROOT
-from role_sources import load, role_tasks, roles, specs, templates
+
+from tests.support import ROOT
+from tests.support.role_sources import load, role_tasks, roles, specs, templates
 
 #: A host that has nodes and is also a name server.
 HOST = "d1.west.example.net"

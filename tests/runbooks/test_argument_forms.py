@@ -7,7 +7,9 @@ from datetime import UTC, datetime
 
 import pytest
 from holdfast_ops.runbook.argument_forms import FILTERS
-from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage
+
+from tests.support import ROOT
+from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage
 
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
 RUN = "20260501T101459Z-restore_region"

@@ -1,7 +1,8 @@
 """The audit log archive has its own copy of the CA bundle. The proof `rotate_certificates` checks its uploads."""
 
 import pytest
-from runbook_stage import HOSTS, Stage
+
+from tests.support.runbook_stage import HOSTS, Stage
 
 
 @pytest.mark.parametrize("stage", ["accept", pytest.param("drop", marks=pytest.mark.long)])

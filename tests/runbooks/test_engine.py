@@ -8,9 +8,11 @@ import sys
 import pytest
 from holdfast_ops.rollout.batches import rollback_batches
 from holdfast_ops.runbook import declaration, validation
-from loaded_ansible import playbook
-from runbook_stage import Stage, plays
-from runs import ROOT, RUNBOOK, Runs
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.runbook_stage import Stage, plays
+from tests.support.runs import RUNBOOK, Runs
 
 GROUPS = {"zones": ["a1"], "operations": ["o1"], "region_east": ["a1"]}
 

@@ -8,9 +8,11 @@ import time
 
 import pytest
 from holdfast.evidence import drill
-from programs import write_program
-from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays, use_real_tasks
+
+from tests.support.programs import write_program
+from tests.support.real_regions import NAMES, PASSWORD, program, regions, ssh
+from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays, use_real_tasks
+from tests.support.waiting import wait_for
 
 __all__ = ["regions", "ssh"]  # fixtures
 

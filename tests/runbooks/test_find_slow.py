@@ -6,9 +6,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from loaded_python import python
-from programs import write_program
-from runbook_stage import ROOT, Run, Stage
+
+from tests.support import ROOT
+from tests.support.loaded_python import python
+from tests.support.programs import write_program
+from tests.support.runbook_stage import Run, Stage
 
 #: A fake `holdfast` that prints a host's measurements. Each host's Python wrapper sets HOST.
 HOLDFAST = """#!{python} -IS

@@ -7,8 +7,9 @@ import threading
 
 import pytest
 import yaml
-from plays import run
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run
 
 
 class Zones:

@@ -3,17 +3,15 @@
 import json
 import shlex
 import shutil
-import sys
 
 import pytest
-from loaded_ansible import ROOT
-from programs import write_program
-from real_regions import NAMES, PASSWORD, program, wait_for
-from runbook_stage import ROLE_FACTS, Stage
 
-sys.path.extend(str(ROOT / "app/tests" / folder) for folder in ("unit", "simulation"))
-
-from witnessed import running
+from tests.support import ROOT
+from tests.support.programs import write_program
+from tests.support.real_regions import NAMES, PASSWORD, program
+from tests.support.runbook_stage import ROLE_FACTS, Stage
+from tests.support.service.witnessed import running
+from tests.support.waiting import wait_for
 
 NODES = {"a1": ["db_g1"], "b1": ["db_g2"], "c1": ["db_g3"], "d1": list(NAMES), "o1": []}
 REGIONS = {

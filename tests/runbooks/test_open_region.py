@@ -5,9 +5,12 @@ import shutil
 
 import pytest
 from holdfast_ops.region import plan
-from programs import write_program
-from real_regions import NAMES, program, regions, ssh, wait_for
-from runbook_stage import ROOT, Stage
+
+from tests.support import ROOT
+from tests.support.programs import write_program
+from tests.support.real_regions import NAMES, program, regions, ssh
+from tests.support.runbook_stage import Stage
+from tests.support.waiting import wait_for
 
 __all__ = ["regions", "ssh"]  # fixtures
 REAL = ("opening", "closed", "open", "fence")

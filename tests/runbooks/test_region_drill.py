@@ -6,9 +6,10 @@ molecule/tests/proofs/test_aborted_drills.py shows on the lab what a client and 
 import signal
 
 import pytest
-from programs import write_program
-from real_regions import ssh
-from runbook_stage import Stage, play_lines, plays, use_real_tasks
+
+from tests.support.programs import write_program
+from tests.support.real_regions import ssh
+from tests.support.runbook_stage import Stage, play_lines, plays, use_real_tasks
 
 __all__ = ["ssh"]  # a fixture
 

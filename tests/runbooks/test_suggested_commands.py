@@ -6,7 +6,6 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -16,14 +15,14 @@ from holdfast.health.deployment import Deployment
 from holdfast.health.diagnosis import RegionView, diagnose
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
-from host_variables import add_vault
-from loaded_ansible import ROOT, playbook
-from monitoring_files import run_tool
-from plays import play
-from typed_commands import code, problem
 
-sys.path.append(str(ROOT / "app/tests/unit"))
-from statuses import AWAY, NAMES, copy, primary
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.loaded_ansible import playbook
+from tests.support.monitoring_files import run_tool
+from tests.support.plays import play
+from tests.support.service.statuses import AWAY, NAMES, copy, primary
+from tests.support.typed_commands import code, problem
 
 HOST = "a1.east.example.net"
 #: Sample values for the placeholders allowed in the docs. Alerts and `holdfast health` may use only the one in DECISION, which stands for a

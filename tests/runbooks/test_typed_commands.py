@@ -2,8 +2,9 @@
 
 import pytest
 from holdfast_cli.dev.lint import project_files
-from runs import ROOT
-from typed_commands import code, problem
+
+from tests.support import ROOT
+from tests.support.typed_commands import code, problem
 
 PAGES = [file for file in project_files(ROOT) if file.suffix == ".md" and file.name != "CHANGELOG.md"]
 

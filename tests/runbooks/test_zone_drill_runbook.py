@@ -7,16 +7,19 @@ import subprocess
 
 import pytest
 from holdfast_cli.deploy import init
-from host_variables import add_vault
-from init_arguments import arguments
-from loaded_ansible import ROOT, playbook
-from plays import HERE
-from programs import write_program
-from real_regions import program, wait_for
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.init_arguments import arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.plays import HERE
+from tests.support.programs import write_program
+from tests.support.real_regions import program
+from tests.support.waiting import wait_for
 
 # isort: split
-from cluster import TOKENS, Cluster, free_port
-from pki import authority, certificate
+from tests.support.service.cluster import TOKENS, Cluster, free_port
+from tests.support.service.pki import authority, certificate
 
 pytestmark = pytest.mark.long
 PATH = f"{ROOT}/.venv/bin:{os.environ['PATH']}"

@@ -14,12 +14,13 @@ from pathlib import Path
 
 import yaml
 from cryptography import x509
-from edge_config import haproxy_config, on_loopback
-from local_servers import free_port, listens, until
-from plays import run_play
-from programs import succeeded, write_program
-from role_rendering import render
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.edge_config import haproxy_config, on_loopback
+from tests.support.local_servers import free_port, listens, until
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
+from tests.support.role_rendering import render
 
 DAY = 86400
 PASSPHRASE = "a passphrase for one test"

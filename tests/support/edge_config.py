@@ -5,11 +5,13 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-from role_rendering import ROLES, render
+from tests.support import ROOT
+from tests.support.role_rendering import ROLES, render
 
 #: Matches an address of the edge container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
 LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
 VARIABLES = {"edge_zone": "a", "edge_maxconn": 100, "edge_replicas": 1, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
+HAPROXY = ROOT / ".venv/bin/haproxy"
 
 
 def haproxy_config(**variables: Any) -> str:

@@ -5,7 +5,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 SHOW = """
 - hosts: zones:operations

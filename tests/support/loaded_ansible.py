@@ -14,9 +14,9 @@ import tempfile
 from collections import defaultdict
 from pathlib import Path
 
-from loaded_python import python
+from tests.support import ROOT
+from tests.support.loaded_python import python
 
-ROOT = Path(__file__).resolve().parents[2]
 #: The fork server: reads one JSON request per line, and prints each run's exit code.
 SERVER = """
 import atexit, gc, hashlib, json, os, shutil, signal, sys, tempfile, warnings

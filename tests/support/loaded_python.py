@@ -15,7 +15,7 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from programs import write_program
+from tests.support.programs import write_program
 
 #: The fork server. Arguments: the directory with its socket and packages, then the modules to preload.
 SERVER = """

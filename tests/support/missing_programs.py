@@ -13,7 +13,8 @@ from typing import NoReturn
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+
 REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
 #: The directory into which bin/test unpacks Debian packages.
 UNPACKED = ROOT / ".venv/debian"

@@ -7,11 +7,13 @@ import subprocess
 from pathlib import Path
 
 import yaml
-from loaded_ansible import ROOT, playbook
-from local_servers import free_port
-from missing_programs import require
-from programs import succeeded, write_program
-from role_modules import load
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.local_servers import free_port
+from tests.support.missing_programs import require
+from tests.support.programs import succeeded, write_program
+from tests.support.role_modules import load
 
 Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
 PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"

@@ -6,8 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from loaded_ansible import playbook
-from redis_tasks import ROOT
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/monitoring"

@@ -8,9 +8,10 @@ from pathlib import Path
 import dns.exception
 import dns.message
 import dns.query
-from local_servers import free_port
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port
+from tests.support.role_modules import load
 
 MODULE = load("dns_failover", "dns_failover_update")
 MOVER, OTHER = (base64.b64encode(bytes([number]) * 32).decode() for number in (1, 2))

@@ -8,7 +8,9 @@ from pathlib import Path
 
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from runs import REASON, ROOT
+
+from tests.support import ROOT
+from tests.support.runs import REASON
 
 BIN = Path(sys.executable).parent
 RUNBOOK = """

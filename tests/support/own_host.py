@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from missing_programs import UNPACKED, require, unavailable
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.missing_programs import UNPACKED, require, unavailable
 
 #: Ansible runs inside the sandbox, so it connects locally.
 HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}

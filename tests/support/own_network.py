@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from missing_programs import UNPACKED, require, unavailable
+from tests.support.missing_programs import UNPACKED, require, unavailable
 
 CLONE_NEWNET = 0x40000000
 NFT = shutil.which("nft") or UNPACKED / "nftables/usr/sbin/nft"

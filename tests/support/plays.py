@@ -5,7 +5,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from loaded_ansible import ROOT, playbook
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}

@@ -1,16 +1,13 @@
 """Fixtures for runbook tests on real Redis nodes in two regions. Also re-exports helpers from the service's test cluster."""
 
 import socket
-import sys
 import threading
 
 import pytest
-from loaded_ansible import ROOT
 
-sys.path.append(str(ROOT / "app/tests/integration"))
-
-from cluster import PASSWORD, program, wait_for
-from two_regions import NAMES, Regions
+from tests.support.service.cluster import PASSWORD, program
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 __all__ = ["NAMES", "PASSWORD", "program", "regions", "ssh", "wait_for"]
 

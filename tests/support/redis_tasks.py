@@ -11,10 +11,11 @@ from typing import Any
 
 import redis
 import yaml
-from loaded_ansible import ROOT
-from local_servers import free_port
-from plays import run_play
-from programs import write_program
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port
+from tests.support.plays import run_play
+from tests.support.programs import write_program
 
 #: A fake `docker exec`: logs the container's name, then runs the command locally with a redis-cli that connects to that node.
 DOCKER = """#!/bin/sh

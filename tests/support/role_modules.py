@@ -7,7 +7,8 @@ from pathlib import Path
 from types import ModuleType
 
 import ansible.module_utils
-from runs import ROOT
+
+from tests.support import ROOT
 
 ansible.module_utils.__path__ += map(str, ROOT.glob("roles/*/module_utils"))
 

@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-from role_sources import load
+
+from tests.support.role_sources import load
 
 ROLES = Path(__file__).resolve().parents[2] / "roles"
 #: The settings of Ansible's template module, and substitutes for the Ansible filters and tests that the templates use.

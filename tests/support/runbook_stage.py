@@ -13,9 +13,11 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from loaded_ansible import ROOT, playbook
-from role_modules import copy_common
-from role_sources import tasks
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.role_modules import copy_common
+from tests.support.role_sources import tasks
 
 CONCURRENT_RUNS = 2
 IMPORT = "ansible.builtin.import_playbook"

@@ -11,8 +11,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from loaded_ansible import ROOT, playbook
-from local_servers import until
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.local_servers import until
 
 OPERATOR = f"anna@{socket.gethostname()}"
 REASON = '{"reason": "a try of the framework"}'

@@ -7,10 +7,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from init_arguments import arguments
-from own_host import PATH, OwnHost
-from programs import write_program
-from runs import ROOT
+from tests.support import ROOT
+from tests.support.init_arguments import arguments
+from tests.support.own_host import PATH, OwnHost
+from tests.support.programs import write_program
 
 ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
 #: A fake sudo that requires a password but does not switch users. Supports -n, -S and the options that Ansible passes.

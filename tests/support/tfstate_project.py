@@ -14,9 +14,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import requests
-from local_servers import until
-from programs import succeeded
 from requests.adapters import HTTPAdapter, Retry
+
+from tests.support.local_servers import until
+from tests.support.programs import succeeded
 
 NAME = "cp.holdfast.test"
 URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"

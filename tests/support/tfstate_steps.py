@@ -12,16 +12,13 @@ A module that inherits them provides the fixtures `program` and `site`. A site h
 
 import json
 import re
-import sys
 from pathlib import Path
 
 import pytest
-from programs import succeeded
-from tfstate_project import Lossy, Project, Tunnel, proxy
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "app/tests/integration"))
-
-from states import encrypted, typical
+from tests.support.programs import succeeded
+from tests.support.service.states import encrypted, typical
+from tests.support.tfstate_project import Lossy, Project, Tunnel, proxy
 
 
 def failed(done, expected: str) -> re.Match:

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from holdfast.cli import arguments_parser
 from holdfast_cli.deploy.main import COMMANDS
-from runs import ROOT
+
+from tests.support import ROOT
 
 #: The text of all files that define inventory variables.
 VARIABLES = "".join(

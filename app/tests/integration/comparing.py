@@ -8,8 +8,8 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from cluster import TOKENS, App, program
-from two_regions import Region
+from tests.support.service.cluster import TOKENS, App, program
+from tests.support.service.two_regions import Region, Regions
 
 SOURCE = Path(__file__).resolve().parents[2] / "src"
 
@@ -41,3 +41,14 @@ def replay(
     done = subprocess.run([*command, *given, *more], env=env, capture_output=True, text=True, timeout=60)
     assert done.returncode != 1, done.stderr
     return done.returncode, json.loads(done.stdout) if done.stdout else {}, done.stderr
+
+
+def cut(regions: Regions) -> None:
+    regions.in_step()
+    for cable in regions.cables.values():
+        cable.cut = True
+
+
+def write(app: App, *keys: str, value: str) -> None:
+    for key in keys:
+        assert app.write(key, value).status == 200

@@ -9,8 +9,8 @@ from collections import Counter, defaultdict
 from itertools import pairwise
 from random import Random
 
-from cluster import App, Reply
-from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
+from tests.support.service.cluster import App, Reply
+from tests.support.service.linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
 
 NO_ANSWER = Reply(0, {}, b"", 0.0)
 #: Clients move to a new key every KEY_SEC, which keeps each history short enough to check.

@@ -5,11 +5,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from backups import Backups
-from cluster import SRC, USUAL, Cluster
-from lag_proxy import Proxies
-from restored import Restorable
-from two_regions import Regions
+
+from tests.support.service.backups import Backups
+from tests.support.service.cluster import SRC, USUAL, Cluster
+from tests.support.service.lag_proxy import Proxies
+from tests.support.service.restored import Restorable
+from tests.support.service.two_regions import Regions
 
 
 @pytest.fixture(scope="module")

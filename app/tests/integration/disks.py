@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from cluster import SRC, App, Cluster, Node, wait_for
+from tests.support.service.cluster import SRC, App, Cluster, Node
+from tests.support.waiting import wait_for
 
 GUARD = "holdfast:guard"
 ENTRYPOINT = SRC.parents[1] / "roles/redis_node/files/image/redis-node"

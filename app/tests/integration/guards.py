@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from cluster import Cluster
-
 from holdfast.nodes.guard import Guard
+
+from tests.support.service.cluster import Cluster
 
 
 def guard(cluster: Cluster, name: str) -> Guard:

@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
-import drill_files
-from cluster import wait_for
-from test_probe_faults import start, verify
-
 from holdfast.cli import main
 from holdfast.evidence import measure
 from holdfast.probe.records import decode, stamp
+
+from app.tests.integration.probe_command import start, verify
+from tests.support.service import drill_files
+from tests.support.waiting import wait_for
 
 
 class LiveDrill:

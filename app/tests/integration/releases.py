@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from cluster import SRC, USUAL
+from tests.support.service.cluster import SRC, USUAL
 
 
 def last_release(directory: Path) -> dict[str, Any]:

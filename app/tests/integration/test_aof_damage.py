@@ -7,9 +7,11 @@ import re
 from collections import Counter
 
 import pytest
-from cluster import App, Cluster, Node, wait_for
-from disks import GUARD, PATIENT, aof, contents, damaged, identical, is_trusted, start_as_deployed
-from test_repair import empty, repair
+
+from app.tests.integration.disks import GUARD, PATIENT, aof, contents, damaged, identical, is_trusted, start_as_deployed
+from app.tests.integration.repairs import empty, repair
+from tests.support.service.cluster import App, Cluster, Node
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 ROUNDS, KEYS = 12, [f"key{number}" for number in range(15)]

@@ -6,25 +6,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import App, Cluster, wait_for
 
-ZONES = ("db_g1", "db_g2", "db_g3")
-
-
-def start(cluster: Cluster, **extra: str) -> tuple[list[App], list[App]]:
-    """Start all zones, with a longer timeout than the default so that a stall sends no write to another zone."""
-    apps = [cluster.run("serve", "ap", z, NETWORK_TIMEOUT_SEC="5") for z in ZONES]
-    return apps, [cluster.run("replicate", "ap", z, **extra) for z in ZONES]
-
-
-def contents(cluster: Cluster, node: str) -> dict[bytes, dict[bytes, bytes]]:
-    client = cluster.nodes[node].client()
-    return {key: client.hgetall(key) for key in client.scan_iter("ap:*", count=1000)}
-
-
-def converged(cluster: Cluster) -> bool:
-    first, *others = (contents(cluster, z) for z in ZONES)
-    return all(o == first for o in others)
+from app.tests.integration.ap_zones import ZONES, contents, converged, start
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def test_replication_converges_with_concurrent_writers(cluster: Cluster) -> None:

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from cluster import App, Cluster, wait_for
-from test_parked import parked
-from wrong_clock import WrongClock
+
+from app.tests.integration.ap_zones import parked
+from app.tests.integration.wrong_clock import WrongClock
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 #: MAX_CLOCK_DRIFT_MS for these tests. With the default of 500 ms, clock readings that take over 125 ms are discarded,
 #: and a busy machine is often that slow.

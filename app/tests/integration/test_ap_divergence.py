@@ -4,25 +4,11 @@ from __future__ import annotations
 
 import time
 
-from cluster import App, Cluster, wait_for
-from test_ap import ZONES, contents, converged, start
-
 from holdfast.ap import divergence
 
-#: The anti-entropy interval, and the time allowed for a repair, in seconds. A difference is repaired only after two
-#: checks have seen it and the entry is older than divergence.LAG_MS.
-PERIOD = "1"
-BOUND = divergence.LAG_MS / 1000 + 45
-
-
-def repaired(replicators: list[App]) -> float:
-    names = [f'ap_divergence_repaired_total{{node="{z}"}}' for z in ZONES]
-    return sum(r.metric(n) for r, z in zip(replicators, ZONES, strict=True) for n in names if z not in n)
-
-
-def checks(replicators: list[App]) -> float:
-    pairs = [(r, o) for r, z in zip(replicators, ZONES, strict=True) for o in ZONES if o != z]
-    return min(r.metric(f'ap_divergence_checks_total{{node="{o}"}}') for r, o in pairs)
+from app.tests.integration.ap_zones import BOUND, PERIOD, ZONES, checks, contents, converged, repaired, start
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 
 def test_damage_on_one_node_is_found_repaired_and_reported(cluster: Cluster) -> None:

@@ -2,24 +2,14 @@
 
 from __future__ import annotations
 
-from cluster import App, Cluster, wait_for
-from test_ap import ZONES, contents, converged
-from test_ap_tombstones import run
-
 from holdfast.nodes import scripts
 from holdfast.versions import Version
 
+from app.tests.integration.ap_zones import ZONES, contents, converged, plant, run
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
+
 BINARY = bytes(range(256))
-
-
-def plant(cluster: Cluster, nodes: tuple[str, ...], key: str, written_ms: int, kind: str, value: bytes = b"x") -> None:
-    """Store an AP entry on these nodes, bypassing the outbox.
-
-    Only anti-entropy or the tombstone collector can then spread it.
-    """
-    for node in nodes:
-        entry = {"ver": str(Version(1, written_ms, 0, "db_g1")), "k": kind, "v": value}
-        cluster.nodes[node].client().hset(f"ap:{key}", mapping=entry)
 
 
 def listed(app: App) -> list[str] | None:

@@ -8,9 +8,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import App, Cluster, wait_for
-from lag_proxy import Proxies
-from test_ap import ZONES, contents, converged, start
+from app.tests.integration.ap_zones import ZONES, contents, converged, start
+from tests.support.service.cluster import App, Cluster
+from tests.support.service.lag_proxy import Proxies
+from tests.support.waiting import wait_for
 
 BROKEN = (str(Path(__file__).with_name("broken_ap_late.py")),)
 

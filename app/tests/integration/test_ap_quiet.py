@@ -6,10 +6,11 @@ import threading
 import time
 from pathlib import Path
 
-from cluster import App, Cluster, wait_for
-
 from holdfast import settings
 from holdfast.ap.outbox_watch import OutboxWatch
+
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 RARE_BEATS = (str(Path(__file__).with_name("rare_beats.py")),)
 

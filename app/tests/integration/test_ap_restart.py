@@ -6,8 +6,9 @@ Redis replays the AOF as the ACL user `default`, so that user needs permission f
 from __future__ import annotations
 
 import pytest
-from cluster import Cluster
-from test_ap import contents
+
+from app.tests.integration.ap_zones import contents
+from tests.support.service.cluster import Cluster
 
 FINE = "user default off resetpass ~* &* +@all"
 

@@ -7,7 +7,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import App, Cluster, wait_for
+
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 TIMEOUT_SEC = 4
 

@@ -7,12 +7,13 @@ import subprocess
 import time
 from typing import Any
 
-from cluster import App, Cluster, loaded, wait_for
-from test_ap import ZONES, contents, converged, start
-from test_ap_divergence import checks, repaired
-from test_tombstones import guard, up
-
 from holdfast.nodes import scripts
+
+from app.tests.integration.ap_zones import ZONES, checks, contents, converged, repaired, run, start
+from app.tests.integration.guards import guard
+from app.tests.integration.node_faults import up
+from tests.support.service.cluster import App, Cluster, loaded
+from tests.support.waiting import wait_for
 
 GRACE = "1.5"
 
@@ -27,11 +28,6 @@ def collected(replicators: list[App]) -> float:
 
 def blocked(replicators: list[App], reason: str) -> bool:
     return any(r.metric(f'ap_tombstones_blocked{{reason="{reason}"}}') for r in replicators)
-
-
-def run(cluster: Cluster, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
-    reply: list[Any] = cluster.nodes[node].client().eval(script.source.decode(), len(keys), *keys, *args)
-    return reply
 
 
 def page(cluster: Cluster, node: str, key: bytes, entry: dict[bytes, bytes], mark: bytes) -> list[Any]:

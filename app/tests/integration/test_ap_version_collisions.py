@@ -10,14 +10,25 @@ from pathlib import Path
 
 import pytest
 import redis
-from cluster import App, Cluster, wait_for
-from test_ap import ZONES, contents, converged, start
-from test_ap_divergence import BOUND, PERIOD, checks
-from test_parked import far_ahead
 
 from holdfast.ap import divergence
 from holdfast.nodes import scripts
 from holdfast.nodes.guard import Guard
+
+from app.tests.integration.ap_zones import (
+    BOUND,
+    PERIOD,
+    ZONES,
+    checks,
+    contents,
+    converged,
+    far_ahead,
+    rot,
+    start,
+    told,
+)
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 FIELDS = ("state", "region", "node", "region_epoch", "membership_epoch", "incarnation")
 
@@ -30,21 +41,9 @@ def winner(*contents_of_one_version: tuple[bytes, bytes]) -> tuple[bytes, bytes]
     return max(contents_of_one_version, key=lambda c: divergence.rank(*c))
 
 
-def rot(client: redis.Redis, key: str, kind: bytes, value: bytes) -> tuple[bytes, bytes]:
-    """Replace the kind and value without changing the version, and return the previous ones."""
-    before = client.hmget(f"ap:{key}", "k", "v")
-    client.hset(f"ap:{key}", mapping={"k": kind, "v": value})
-    return before[0], before[1]
-
-
 def twins(replicators: list[App]) -> float:
     pairs = [(r, o) for r, z in zip(replicators, ZONES, strict=True) for o in ZONES if o != z]
     return sum(r.metric(f'ap_two_values_total{{node="{o}"}}') for r, o in pairs)
-
-
-def told(replicators: list[App]) -> set[str]:
-    lines = [e for r in replicators for e in r.entries() if e["event"] == "TWO_VALUES_ONE_VERSION"]
-    return {e["key"] for e in lines if "key" in e}
 
 
 def rotten(apps: list[App], cluster: Cluster) -> dict[bytes, tuple[bytes, bytes]]:

@@ -11,13 +11,15 @@ import time
 from functools import partial
 
 import pytest
-from cluster import TOKENS, free_port, program, wait_for
-from comparing import compare
-from two_regions import NAMES
-from witnessed import acknowledged, client, more, running
 
 from holdfast.evidence import drill
 from holdfast.region.lease import LEASE_SEC, WAIT_SEC
+
+from app.tests.integration.comparing import compare
+from tests.support.service.cluster import TOKENS, free_port, program
+from tests.support.service.two_regions import NAMES
+from tests.support.service.witnessed import acknowledged, client, more, running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

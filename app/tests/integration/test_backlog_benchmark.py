@@ -9,7 +9,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from cluster import SRC
+
+from tests.support.service.cluster import SRC
 
 BENCHMARK = Path(__file__).resolve().parents[2] / "benchmarks" / "backlog.py"
 

@@ -8,11 +8,12 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from backups import Backups, Load, keys_of, next_second, rewrite, write
-from cluster import wait_for
-from test_repair import repair
 
 from holdfast.backup.scratch_node import ScratchNode
+
+from app.tests.integration.repairs import repair
+from tests.support.service.backups import Backups, Load, keys_of, next_second, rewrite, write
+from tests.support.waiting import wait_for
 
 
 def test_every_second_is_restorable_under_load_and_continuous_rewrites(backups: Backups, tmp_path: Path) -> None:

@@ -12,12 +12,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from backups import Backups, Ran, next_second, rewrite
-from cluster import Cluster, wait_for
 from redis.connection import Connection
-from test_early_collection import MODES, SETTINGS, replicators, stored
 
 from holdfast.backup import sets
+
+from app.tests.integration.early_collection import MODES, SETTINGS, replicators, stored
+from tests.support.service.backups import Backups, Ran, next_second, rewrite
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 DAMAGED, DIFFERS = 5, 6
 

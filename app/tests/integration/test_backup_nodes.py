@@ -9,11 +9,13 @@ import time
 from pathlib import Path
 
 import pytest
-from backups import Backups, next_second, write
-from cluster import PASSWORD, Cluster, wait_for
 
 from holdfast.backup.errors import Refused
 from holdfast.backup.scratch_node import ScratchNode
+
+from tests.support.service.backups import Backups, next_second, write
+from tests.support.service.cluster import PASSWORD, Cluster
+from tests.support.waiting import wait_for
 
 
 def test_bad_input_is_refused_before_anything_changes(

@@ -7,12 +7,24 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import App, Cluster, wait_for
-from disks import GUARD, PATIENT, aof, contents, damaged, identical, is_trusted, put_everywhere, stopped
-from releases import last_release
-from test_health import findings
-from test_repair import fill, load, repair
-from two_regions import Regions
+
+from app.tests.integration.disks import (
+    GUARD,
+    PATIENT,
+    aof,
+    contents,
+    damaged,
+    identical,
+    is_trusted,
+    put_everywhere,
+    stopped,
+)
+from app.tests.integration.health_command import findings
+from app.tests.integration.releases import last_release
+from app.tests.integration.repairs import fill, load, repair
+from tests.support.service.cluster import App, Cluster
+from tests.support.service.two_regions import Regions
+from tests.support.waiting import wait_for
 
 FUTURE = f"00010001.{1:016x}.{0:028x}"
 #: A replicator whose scheduled comparison is always due.

@@ -14,10 +14,12 @@ from pathlib import Path
 from urllib.request import urlopen
 
 import pytest
-from cluster import SRC, TOKENS, App, free_port, wait_for
-from edge_config import haproxy_config, on_loopback
 
 from holdfast.slow import readings
+
+from tests.support.edge_config import haproxy_config, on_loopback
+from tests.support.service.cluster import SRC, TOKENS, App, free_port
+from tests.support.waiting import wait_for
 
 ROOT = SRC.parents[1]
 TO_FIRST = {"Cookie": "HOLDFAST_REPLICA=a-cp-1"}

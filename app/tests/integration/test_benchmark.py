@@ -15,14 +15,13 @@ from contextlib import closing, nullcontext, suppress
 from pathlib import Path
 from unittest import mock
 
-import pki
+import contention
+import load
 import pytest
+from ratios import median_interval, paired_ratio
 
-ROOT = Path(__file__).resolve().parents[3]
-sys.path.append(str(ROOT / "app/benchmarks"))
-import contention  # noqa: E402
-import load  # noqa: E402
-from ratios import median_interval, paired_ratio  # noqa: E402
+from tests.support import ROOT
+from tests.support.service import pki
 
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nvalue"
 RESPONSES = {

@@ -17,7 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import TOKENS, App, Cluster, wait_for
+
+from tests.support.service.cluster import TOKENS, App, Cluster
+from tests.support.waiting import wait_for
 
 #: gunicorn's worker heartbeat timeout, shortened from 30 s.
 MASTER_TIMEOUT = 4

@@ -8,7 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import Cluster
+
+from tests.support.service.cluster import Cluster
 
 
 @pytest.fixture

@@ -12,7 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import SRC, TOKENS, App, Cluster, Reply, free_port, wait_for
+
+from tests.support.service.cluster import SRC, TOKENS, App, Cluster, Reply, free_port
+from tests.support.waiting import wait_for
 
 
 def force(app: App, node: str, state: str, seconds: int | None = 60, **options: Any) -> Reply:

@@ -10,10 +10,11 @@ from itertools import cycle
 from random import Random
 
 import pytest
-from cluster import wait_for
-from conditional_clients import Lock, Mix, SharedCounter, ask
-from releases import last_release
-from test_linearizability import FAULTS, Rig, kill_node, pause_node
+
+from app.tests.integration.conditional_clients import Lock, Mix, SharedCounter, ask
+from app.tests.integration.fault_rig import FAULTS, Rig, kill_node, pause_node
+from app.tests.integration.releases import last_release
+from tests.support.waiting import wait_for
 
 #: Delays in seconds: towards the node only, and in both directions.
 ONE_WAY, BOTH_WAYS = (0.0, 0.0, 0.005, 0.04), (0.0, 0.0, 0.0, 0.005)

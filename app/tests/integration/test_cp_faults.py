@@ -7,8 +7,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
-from cluster import Cluster, wait_for
-from test_node_faults import FAST_SEC, TIMEOUT_SEC, breaker
+from app.tests.integration.node_faults import FAST_SEC, TIMEOUT_SEC, breaker
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def test_cp_survives_one_killed_node_and_refuses_with_two(cluster: Cluster) -> None:

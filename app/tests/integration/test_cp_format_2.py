@@ -5,34 +5,22 @@ Also covers how tombstone collection and repair handle such data.
 
 from __future__ import annotations
 
-import contextlib
 import subprocess
 import time
-from collections.abc import Iterator
 
 import pytest
-from cluster import Cluster, loaded, wait_for
 
-from holdfast import kinds, settings
+from holdfast import kinds
 from holdfast.cp.contract import Condition
-from holdfast.cp.service import CpService
 from holdfast.errors import NoQuorum, NotFound, PreconditionFailed
 from holdfast.listing import PAGE_BYTES
 from holdfast.nodes import scripts
-from holdfast.nodes.pool import Nodes
 
-ABSENT, PRESENT = Condition(False), Condition(True)
+from app.tests.integration.cp_registers import ABSENT, PRESENT, everywhere, future_tag, service, tag
+from tests.support.service.cluster import loaded
+from tests.support.waiting import wait_for
+
 BINARY = bytes(range(256))
-
-
-@contextlib.contextmanager
-def service(cluster: Cluster) -> Iterator[CpService]:
-    nodes = Nodes(settings.load(cluster.env("cp")))
-    nodes.start()
-    try:
-        yield CpService(nodes, 5.0)
-    finally:
-        nodes.stop()
 
 
 @pytest.fixture(scope="module")
@@ -44,23 +32,10 @@ def cp(shared):
         yield made
 
 
-def everywhere(cluster, key, field):
-    return [node.client().hget(key, field) for node in cluster.nodes.values()]
-
-
 def guarded(cluster, name, script, key, *args):
     client = cluster.nodes[name].client()
     guard = client.hmget(scripts.GUARD, "region", "node", "region_epoch", "membership_epoch", "incarnation", "state")
     return client.eval(script.source, 3, *scripts.cp_keys(key), *guard, *args)
-
-
-def tag(counter):
-    return f"00000001.{counter:016x}.{0:028x}"
-
-
-def future_tag():
-    """A tag above every tag written so far."""
-    return tag(time.time_ns() // 1_000_000 + 1000)
 
 
 def listed(cp, prefix, limit=200, values=False):

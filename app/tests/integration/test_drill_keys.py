@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import signal
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
 import pytest
-from cluster import PASSWORD, Cluster, Node, Tls, wait_for
-from pki import authority, certificate
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "cli"))
-
 from holdfast_cli.dev import drill_keys
 from holdfast_ops.errors import Problem
+
+from tests.support.service.cluster import PASSWORD, Cluster, Node, Tls
+from tests.support.service.pki import authority, certificate
+from tests.support.waiting import wait_for
 
 COUNT = 5000
 

@@ -7,10 +7,6 @@ import time
 from pathlib import Path
 
 import pytest
-from cluster import PASSWORD, SRC, USUAL, App, Cluster, wait_for
-from test_ap_expiry import plant
-from test_cp_format_2 import ABSENT, PRESENT, everywhere, future_tag, service, tag
-from two_regions import NAMES, Regions
 
 from holdfast.ap.collect import Marks
 from holdfast.ap.divergence import Digest
@@ -18,16 +14,12 @@ from holdfast.errors import NotFound
 from holdfast.nodes import scripts
 from holdfast.versions import Tag, sealed
 
-SETTINGS = {"DATA_FORMAT": "2", "EXPIRY_GRACE_SEC": "1", "NETWORK_TIMEOUT_SEC": "5"}
-MODES = ("cp", "ap")
-
-
-def replicators(cluster: Cluster, names: tuple[str, ...] = NAMES) -> list[App]:
-    return [cluster.run("replicate", "ap", name, **SETTINGS) for name in names]
-
-
-def stored(cluster: Cluster) -> set[str]:
-    return {key.decode() for node in cluster.nodes.values() for key in node.client().keys("[ac]p:*")}
+from app.tests.integration.ap_zones import plant
+from app.tests.integration.cp_registers import ABSENT, PRESENT, everywhere, future_tag, service, tag
+from app.tests.integration.early_collection import MODES, SETTINGS, replicators, stored
+from tests.support.service.cluster import PASSWORD, SRC, USUAL, App, Cluster
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 
 def blocked(running: list[App], reason: str) -> bool:

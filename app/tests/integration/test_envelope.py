@@ -8,10 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from backups import rewrite, write
-from cluster import Cluster
 
 from holdfast.backup.scratch_node import ScratchNode
+
+from tests.support.service.backups import rewrite, write
+from tests.support.service.cluster import Cluster
 
 BENCHMARKS = Path(__file__).resolve().parents[2] / "benchmarks"
 

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from browser import Browser
-from drill_files import at, ended, probe, record, verified, write, year
 
 from holdfast.cli import main
+
+from app.tests.integration.browser import Browser
+from tests.support.service.drill_files import at, ended, probe, record, verified, write, year
 
 PHONE, DESKTOP = 390, 1280
 LONG = "x" * 400

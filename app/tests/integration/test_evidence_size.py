@@ -8,10 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from drill_files import at, phase, record, write
-from probe_lines import LAYOUT, MONO, WALL
 
 from holdfast.probe.records import encode, stamp
+
+from tests.support.service.drill_files import at, phase, record, write
+from tests.support.service.probe_lines import LAYOUT, MONO, WALL
 
 #: Measures a command's peak memory without that of pytest.
 PEAK = Path(__file__).parents[2] / "benchmarks/peak.py"

@@ -5,12 +5,12 @@ from __future__ import annotations
 import subprocess
 
 import pytest
-from cluster import COMMAND_TIMEOUT_SEC, SECRET_KEY, USUAL, Cluster, loaded, wait_for
-from test_ap import contents, converged, start
-from test_ap_divergence import BOUND, PERIOD
-from test_ap_version_collisions import rot, told
 
 from holdfast.telemetry.audit import Audit
+
+from app.tests.integration.ap_zones import BOUND, PERIOD, contents, converged, rot, start, told
+from tests.support.service.cluster import COMMAND_TIMEOUT_SEC, SECRET_KEY, USUAL, Cluster, loaded
+from tests.support.waiting import wait_for
 
 
 def find_key(cluster: Cluster, *arguments: str, stdin: str = "") -> tuple[int, list[str]]:

@@ -11,18 +11,20 @@ import time
 from pathlib import Path
 
 import pytest
-from backups import moment as shown
-from cluster import TOKENS, App, Cluster, wait_for
-from comparing import compare, replay
-from restored import Restorable
-from test_backup_preview import aside, beside, extracts
-from test_compare import HOUR_MS, classes, put, tag, values, version
-from test_compare import compare as compare_nodes
-from two_regions import NAMES, Regions
 
 from holdfast.probe.client import Client, Url
 from holdfast.region.edge_store import EdgeStore
 from holdfast.region.lost_writes import ABSENT, SAME_DEADLINE_MS, Content
+
+from app.tests.integration.comparing import compare, replay
+from app.tests.integration.node_differences import HOUR_MS, classes, put, tag, values, version
+from app.tests.integration.node_differences import compare as compare_nodes
+from app.tests.integration.previews import aside, beside, extracts
+from tests.support.service.backups import moment as shown
+from tests.support.service.cluster import TOKENS, App, Cluster
+from tests.support.service.restored import Restorable
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 BINARY = bytes(range(256)) + b"\r\n#TS:1\r\n"
 MODES = ("cp", "ap")

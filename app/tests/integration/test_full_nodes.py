@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 import pytest
-from cluster import App, Cluster, Reply, wait_for
-from test_ap import ZONES, converged
-from test_cp_format_2 import service, tag
 
 from holdfast.errors import NoQuorum
+
+from app.tests.integration.ap_zones import ZONES, converged
+from app.tests.integration.cp_registers import service, tag
+from tests.support.service.cluster import App, Cluster, Reply
+from tests.support.waiting import wait_for
 
 VALUE = "x" * 50_000
 PATIENT = {"NETWORK_TIMEOUT_SEC": "5"}

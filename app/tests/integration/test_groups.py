@@ -7,14 +7,15 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from cluster import Cluster
-from guards import guard
 
 from holdfast import settings
 from holdfast.nodes import group, scripts
 from holdfast.nodes.command import Answer, Failed, Outcome
 from holdfast.nodes.guard import Guard
 from holdfast.nodes.link import NodeLink
+
+from app.tests.integration.guards import guard
+from tests.support.service.cluster import Cluster
 
 FLOOR, ABOVE, BALLOT = (f"00000001.{counter:016x}." for counter in (5, 9, 12))
 

@@ -7,38 +7,22 @@ import http.server
 import json
 import signal
 import socket
-import subprocess
 import threading
-import time
 from pathlib import Path
 
 import pytest
-from backups import moment as shown
-from cluster import Cluster, Tls, program, wait_for
-from pki import authority, certificate
-from restored import Restorable
-from two_regions import Regions
 
 from holdfast.health import probe as bare
 from holdfast.health.diagnosis import HUNG, REFUSED, SILENT, UNACCEPTED
 from holdfast.settings import Address, load_redis
 
-WITHIN_SECONDS = 5
-
-
-def health(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, str]:
-    command, env = [*program(None), "health", *arguments], cluster.env("cp", **extra)
-    started = time.monotonic()
-    done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=60)
-    assert time.monotonic() - started < WITHIN_SECONDS
-    assert done.returncode in (0, 3, 4), done.stderr
-    return done.returncode, done.stdout
-
-
-def findings(cluster: Cluster, **extra: str) -> dict[str, str]:
-    """Return "CODE node" -> the finding's summary and suggested command."""
-    found = json.loads(health(cluster, "--json", **extra)[1])["findings"]
-    return {" ".join([f["code"], f["labels"].get("node", "")]).strip(): f"{f['what']} {f['next']}" for f in found}
+from app.tests.integration.health_command import findings, health
+from tests.support.service.backups import moment as shown
+from tests.support.service.cluster import Cluster, Tls
+from tests.support.service.pki import authority, certificate
+from tests.support.service.restored import Restorable
+from tests.support.service.two_regions import Regions
+from tests.support.waiting import wait_for
 
 
 def test_each_node_fault_is_reported_with_its_cause_and_fix(regions: Regions) -> None:

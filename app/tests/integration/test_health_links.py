@@ -10,9 +10,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import USUAL, Cluster, Tls, program, wait_for
-from own_network import own_network
-from pki import authority, certificate
+
+from tests.support.own_network import own_network
+from tests.support.service.cluster import USUAL, Cluster, Tls, program
+from tests.support.service.pki import authority, certificate
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 Filter = Callable[..., None]

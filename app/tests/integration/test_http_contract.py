@@ -8,9 +8,11 @@ import socket
 from typing import Any
 
 import pytest
-from cluster import App, Cluster, quote, wait_for
 
 from holdfast.server.openapi import document
+
+from tests.support.service.cluster import App, Cluster, quote
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture(scope="module", params=["cp", "ap"])

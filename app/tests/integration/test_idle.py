@@ -7,12 +7,14 @@ import time
 from dataclasses import replace
 
 import pytest
-from cluster import Cluster, wait_for
-from two_regions import Regions
 
 from holdfast import settings
 from holdfast.nodes.poll import _FIELDS, RegionNodes
 from holdfast.nodes.status import Status
+
+from tests.support.service.cluster import Cluster
+from tests.support.service.two_regions import Regions
+from tests.support.waiting import wait_for
 
 
 def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(regions: Regions) -> None:

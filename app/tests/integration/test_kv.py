@@ -13,7 +13,9 @@ from typing import Any
 from urllib.parse import urlencode
 
 import pytest
-from cluster import TOKENS, App, Cluster, wait_for
+
+from tests.support.service.cluster import TOKENS, App, Cluster
+from tests.support.waiting import wait_for
 
 BINARY = bytes(range(256))
 BILLING = "billing-token-0000001"

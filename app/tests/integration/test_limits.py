@@ -8,9 +8,11 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import App, Cluster, wait_for
 
 from holdfast.server.rate_counts import SYNC_SEC
+
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 #: The limits are per day, because hourly windows would sometimes reset during a test.
 LIMIT, PACE, REQUESTS = 60, 0.02, 150

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from cluster import wait_for
-from live_drill import LiveDrill
-from test_probe import token
-from test_probe_faults import lines, verify
-from two_regions import NAMES, Regions
+
+from app.tests.integration.live_drill import LiveDrill
+from app.tests.integration.probe_command import lines, token, verify
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 MODES = ("cp", "ap")
 

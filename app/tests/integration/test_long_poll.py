@@ -10,12 +10,14 @@ from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 
 import pytest
-from cluster import App, Cluster, Reply, wait_for
-from edge_config import haproxy_config
-from witnessed import Witnessed
 
 from holdfast.server.kv_syntax import wait_seconds
 from holdfast.server.waiters import MAX_WAIT_SEC, MAX_WAITERS
+
+from tests.support.edge_config import haproxy_config
+from tests.support.service.cluster import App, Cluster, Reply
+from tests.support.service.witnessed import Witnessed
+from tests.support.waiting import wait_for
 
 APPLIED = "Preference-Applied"
 

@@ -11,10 +11,12 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from backups import moment as shown
-from cluster import COMMAND_TIMEOUT_SEC, PASSWORD, USUAL, App, Cluster, Node, loaded, wait_for
-from restored import Restorable
-from two_regions import FAST, Regions
+
+from tests.support.service.backups import moment as shown
+from tests.support.service.cluster import COMMAND_TIMEOUT_SEC, PASSWORD, USUAL, App, Cluster, Node, loaded
+from tests.support.service.restored import Restorable
+from tests.support.service.two_regions import FAST, Regions
+from tests.support.waiting import wait_for
 
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 CHANGING = {"CHANGING_NODES": "db_g4,db_g5", "NETWORK_TIMEOUT_SEC": COMMAND_TIMEOUT_SEC}

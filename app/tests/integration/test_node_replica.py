@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from cluster import Cluster, Node, wait_for
-from test_node_faults import FAST_SEC, TIMEOUT_SEC, Load, assert_rejoins, breaker
+from app.tests.integration.node_faults import FAST_SEC, TIMEOUT_SEC, Load, assert_rejoins, breaker
+from tests.support.service.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 
 def replica(node: Node) -> None:

@@ -6,9 +6,11 @@ import json
 import time
 
 import pytest
-from cluster import free_port, wait_for
-from two_regions import NAMES
-from witnessed import acknowledged, client, more, running
+
+from tests.support.service.cluster import free_port
+from tests.support.service.two_regions import NAMES
+from tests.support.service.witnessed import acknowledged, client, more, running
+from tests.support.waiting import wait_for
 
 #: By this time a failover would have started: it covers the detection time and a few more polls by the agents.
 OVERDUE_SEC = 10

@@ -14,7 +14,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from cluster import TOKENS, App, Cluster, wait_for
+
+from tests.support.service.cluster import TOKENS, App, Cluster
+from tests.support.waiting import wait_for
 
 SEED = "1"  # fixed for repeatability; change it to explore
 #: The statuses allowed for a valid request: schemathesis's defaults, plus 412 because a valid condition may be false.

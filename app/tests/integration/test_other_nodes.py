@@ -7,8 +7,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from cluster import App, Cluster, Node, loaded, wait_for
-from two_regions import Regions
+
+from tests.support.service.cluster import App, Cluster, Node, loaded
+from tests.support.service.two_regions import Regions
+from tests.support.waiting import wait_for
 
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 KEYS = [f"k{i}" for i in range(30)]

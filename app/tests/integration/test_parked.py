@@ -2,30 +2,11 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
 import time
-from typing import Any
 
-from cluster import Cluster, loaded, wait_for
-from test_ap import ZONES, contents, converged, start
-
-HOUR_MS = 3_600_000
-
-
-def parked(cluster: Cluster, *arguments: str) -> tuple[int, list[dict[str, Any]]]:
-    done = subprocess.run(
-        [loaded(), "-m", "holdfast", "parked", *arguments],
-        env=cluster.env("cp"),
-        capture_output=True,
-        text=True,
-        timeout=90,
-    )
-    return done.returncode, [json.loads(line) for line in done.stdout.splitlines()] or [{"error": done.stderr}]
-
-
-def far_ahead(cluster: Cluster) -> str:
-    return f"{int(time.time() * 1000) + HOUR_MS:012x}0000"
+from app.tests.integration.ap_zones import HOUR_MS, ZONES, contents, converged, far_ahead, parked, start
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def test_future_dated_entries_are_listed_and_restamped(cluster: Cluster) -> None:

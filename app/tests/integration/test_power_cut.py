@@ -16,8 +16,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import SRC, App, Cluster, wait_for
-from disks import PATIENT, is_trusted, start_as_deployed
+
+from app.tests.integration.disks import PATIENT, is_trusted, start_as_deployed
+from tests.support.service.cluster import SRC, App, Cluster
+from tests.support.waiting import wait_for
 
 pytestmark = [
     pytest.mark.long,

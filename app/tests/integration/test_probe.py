@@ -6,18 +6,9 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
-from cluster import TOKENS, App, Cluster, wait_for
-from test_probe_faults import lines, report, run, start, verify
-
-
-def target(zone: str, mode: str, app: App) -> list[str]:
-    return ["--target", f"{zone}/{mode}=http://127.0.0.1:{app.port}"]
-
-
-def token(tmp_path: Path, name: str = "boss") -> list[str]:
-    path = tmp_path / f"{name}.token"
-    path.write_text(TOKENS[name] + "\n")
-    return ["--token-file", str(path)]
+from app.tests.integration.probe_command import lines, report, run, start, target, token, verify
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def test_killing_one_node_loses_no_cp_write_and_causes_no_violation(cluster: Cluster, tmp_path: Path) -> None:

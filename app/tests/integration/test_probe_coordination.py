@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import drill_files
 import pytest
-from cluster import Cluster, wait_for
-from test_probe import target, token
-from test_probe_faults import lines, report, start
 
 from holdfast.evidence import drill, evaluation, measure
+
+from app.tests.integration.probe_command import lines, report, start, target, token
+from tests.support.service import drill_files
+from tests.support.service.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: None) -> dict | None:

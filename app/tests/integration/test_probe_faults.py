@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
-import os
 import signal
 import ssl
 import subprocess
@@ -16,53 +14,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import SRC, wait_for
-from fakes import FakeService
-from test_process import authority, certificate
 
 from holdfast.probe.client import Client, NoResponse, Refused, Url
 
-COMMAND = [sys.executable, "-m", "holdfast", "probe"]
-ENV = {"PATH": os.environ["PATH"], "PYTHONPATH": str(SRC)}
-
-
-def start(out: Path, *arguments: str) -> subprocess.Popen[str]:
-    return subprocess.Popen(
-        [*COMMAND, "run", "--out", str(out), *arguments],
-        env=ENV,
-        text=True,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-    )
-
-
-def run(out: Path, *arguments: str) -> dict[str, Any]:
-    process = start(out, *arguments)
-    text, err = process.communicate(timeout=120)
-    assert process.returncode == 0, err
-    return json.loads(text)
-
-
-def verify(out: Path, *arguments: str, code: int = 0) -> dict[str, Any]:
-    done = subprocess.run(
-        [*COMMAND, "verify", str(out), "--pause", "0.1", "--rate", "1000", *arguments],
-        env=ENV,
-        capture_output=True,
-        text=True,
-        timeout=120,
-    )
-    assert done.returncode == code, done.stderr
-    return json.loads(done.stdout)
-
-
-def report(out: Path, *arguments: str) -> dict[str, Any]:
-    done = subprocess.run([*COMMAND, "report", str(out), "--json", *arguments], env=ENV, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)
-
-
-def lines(out: Path) -> list[dict[str, Any]]:
-    return [json.loads(line) for line in out.read_text().splitlines()]
+from app.tests.integration.fakes import FakeService
+from app.tests.integration.probe_command import lines, report, run, start, verify
+from tests.support.service.pki import authority, certificate
+from tests.support.waiting import wait_for
 
 
 def acknowledged(out: Path) -> list[dict[str, Any]]:

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from cluster import free_port
-from fakes import FakeService
-from live_drill import LiveDrill
-from test_probe_resolver import Server
+
+from app.tests.integration.fakes import FakeService
+from app.tests.integration.live_drill import LiveDrill
+from tests.support.service.cluster import free_port
+from tests.support.service.fake_dns import Server
 
 KEEP_ALIVE, POOLED = "a-cp-keepalive", "a-cp"
 OLD, NEW = "127.0.0.1", "127.0.0.2"

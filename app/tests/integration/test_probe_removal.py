@@ -8,13 +8,14 @@ import subprocess
 from functools import partial
 from pathlib import Path
 
-import drill_files
 import pytest
-from cluster import Cluster, free_port, wait_for
-from test_probe import target, token
-from test_probe_faults import COMMAND, ENV
 
 from holdfast.cli import main
+
+from app.tests.integration.probe_command import COMMAND, ENV, target, token
+from tests.support.service import drill_files
+from tests.support.service.cluster import Cluster, free_port
+from tests.support.waiting import wait_for
 
 
 class Service:

@@ -12,8 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import Cluster, Tls, free_port, wait_for
-from pki import authority, certificate
+
+from tests.support.service.cluster import Cluster, Tls, free_port
+from tests.support.service.pki import authority, certificate
+from tests.support.waiting import wait_for
 
 
 def test_sigterm_fails_readiness_but_keeps_serving_while_draining(shared: Cluster) -> None:

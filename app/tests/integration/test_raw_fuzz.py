@@ -9,9 +9,10 @@ from collections import Counter
 from random import Random
 
 import pytest
-from cluster import TOKENS, App, Cluster
 
 from holdfast.errors import ALL_ERRORS
+
+from tests.support.service.cluster import TOKENS, App, Cluster
 
 TOKEN = TOKENS["boss"].encode()
 CODES = {e.code: e.status for e in ALL_ERRORS}

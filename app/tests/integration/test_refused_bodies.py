@@ -8,7 +8,8 @@ import time
 from collections.abc import Callable
 
 import pytest
-from cluster import TOKENS, App, Cluster
+
+from tests.support.service.cluster import TOKENS, App, Cluster
 
 MIB = 1024 * 1024
 #: The most bytes that a client can send before it is cut off. This covers twice the largest value, the 8 MiB that the

@@ -11,9 +11,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import SECRET_KEY, TOKENS, App, wait_for
-from comparing import compare, replay
-from two_regions import NAMES, Regions
+
+from app.tests.integration.comparing import compare, replay
+from tests.support.service.cluster import SECRET_KEY, TOKENS, App
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 HERE = Path(__file__).resolve().parent
 HARD = 'a/ü€ "%2F\\/\u2028?x=1#'  # a key that needs escaping in every layer

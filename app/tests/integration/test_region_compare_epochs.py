@@ -9,9 +9,11 @@ import time
 from pathlib import Path
 
 import pytest
-from cluster import App, wait_for
-from comparing import compare, replay
-from two_regions import NAMES, Region, Regions
+
+from app.tests.integration.comparing import compare, cut, replay, write
+from tests.support.service.cluster import App
+from tests.support.service.two_regions import NAMES, Region, Regions
+from tests.support.waiting import wait_for
 
 
 def found(region: Region, out: Path) -> tuple[dict[str, dict[str, str]], dict[str, object]]:
@@ -24,12 +26,6 @@ def found(region: Region, out: Path) -> tuple[dict[str, dict[str, str]], dict[st
     return classes, result
 
 
-def cut(regions: Regions) -> None:
-    regions.in_step()
-    for cable in regions.cables.values():
-        cable.cut = True
-
-
 def long_ago(region: Region) -> None:
     """Store a register that is old enough to have certainly been replicated."""
     for name in NAMES:
@@ -39,11 +35,6 @@ def long_ago(region: Region) -> None:
 def long_ago_on(region: Region, name: str) -> None:
     register = {"t": f"00000001.{1:016x}.{7:028x}", "k": "v", "v": "long ago"}
     region.nodes[name].client().hset("cp:long-ago", mapping=register)
-
-
-def write(app: App, *keys: str, value: str) -> None:
-    for key in keys:
-        assert app.write(key, value).status == 200
 
 
 def fence(region: Region, epoch: int) -> None:

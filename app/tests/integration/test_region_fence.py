@@ -7,8 +7,9 @@ import threading
 import time
 from pathlib import Path
 
-from cluster import App, loaded, wait_for
-from two_regions import NAMES, WITHIN_SECONDS, Region, Regions
+from tests.support.service.cluster import App, loaded
+from tests.support.service.two_regions import NAMES, WITHIN_SECONDS, Region, Regions
+from tests.support.waiting import wait_for
 
 RACING = (str(Path(__file__).resolve().parent / "racing_fence.py"),)
 

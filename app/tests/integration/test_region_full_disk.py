@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from cluster import App, wait_for
-from test_node_faults import ended, fill_disk
-from two_regions import NAMES, Region, Regions
+from app.tests.integration.node_faults import ended, fill_disk
+from tests.support.service.cluster import App
+from tests.support.service.two_regions import NAMES, Region, Regions
+from tests.support.waiting import wait_for
 
 FULL = "db_g2"
 

@@ -8,8 +8,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from cluster import PASSWORD, App, Cluster, wait_for
-from two_regions import NAMES, WITHIN_SECONDS, Regions
+
+from tests.support.service.cluster import PASSWORD, App, Cluster
+from tests.support.service.two_regions import NAMES, WITHIN_SECONDS, Regions
+from tests.support.waiting import wait_for
 
 PAUSED = (str(Path(__file__).resolve().parent / "paused_move.py"),)
 

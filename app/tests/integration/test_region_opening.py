@@ -6,10 +6,10 @@ import json
 import subprocess
 from pathlib import Path
 
-from cluster import App, Cluster, program, wait_for
-from comparing import compare
-from test_region_compare_epochs import cut, write
-from two_regions import NAMES, Region, Regions
+from app.tests.integration.comparing import compare, cut, write
+from tests.support.service.cluster import App, Cluster, program
+from tests.support.service.two_regions import NAMES, Region, Regions
+from tests.support.waiting import wait_for
 
 CUT_OFF = (str(Path(__file__).resolve().parent / "interrupted_opening.py"),)
 

@@ -6,8 +6,9 @@ import signal
 import subprocess
 from pathlib import Path
 
-from cluster import loaded, wait_for
-from two_regions import NAMES, Regions
+from tests.support.service.cluster import loaded
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 HERE = Path(__file__).resolve().parent
 CUT_OFF = (str(HERE / "interrupted_promotion.py"),)

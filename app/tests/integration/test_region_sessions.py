@@ -14,10 +14,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import App, wait_for
-from test_probe import token
-from test_probe_faults import lines, report, start
-from two_regions import NAMES, Regions
+
+from app.tests.integration.probe_command import lines, report, start, token
+from tests.support.service.cluster import App
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 HERE = Path(__file__).resolve().parent
 TOKEN = "X-Session-Token"

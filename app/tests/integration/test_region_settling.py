@@ -11,9 +11,10 @@ import sys
 import time
 
 import pytest
-from cluster import wait_for
-from test_repair import load
-from two_regions import NAMES, Regions
+
+from app.tests.integration.repairs import load
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 
 def registers(regions: Regions, name: str, pattern: str = "cp:*") -> dict[bytes, dict[bytes, bytes]]:

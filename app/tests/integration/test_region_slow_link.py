@@ -10,10 +10,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import SRC, TOKENS, wait_for
-from two_regions import NAMES, Regions
 
 from holdfast.probe.records import stamp
+
+from tests.support.service.cluster import SRC, TOKENS
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 HOLDFAST = [sys.executable, "-m", "holdfast"]
 ENV = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(SRC)}

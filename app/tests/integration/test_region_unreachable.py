@@ -8,10 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import App, wait_for
-from two_regions import Regions
 
 from holdfast.region.command import POLL_TIMEOUT_SEC
+
+from tests.support.service.cluster import App
+from tests.support.service.two_regions import Regions
+from tests.support.waiting import wait_for
 
 
 def family(app: App) -> list[int]:

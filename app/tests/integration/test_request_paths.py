@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from typing import Any
 
 import pytest
-from cluster import TOKENS, Cluster, quote, wait_for
 from werkzeug.test import create_environ, run_wsgi_app
 
 from holdfast import settings
@@ -23,6 +22,9 @@ from holdfast.server.operations import Operations
 from holdfast.server.rate_counts import LimitCounts
 from holdfast.server.runtime import Runtime
 from holdfast.telemetry import logs
+
+from tests.support.service.cluster import TOKENS, Cluster, quote
+from tests.support.waiting import wait_for
 
 BOSS = {"Authorization": f"Bearer {TOKENS['boss']}"}
 READER = {"Authorization": f"Bearer {TOKENS['reader']}"}

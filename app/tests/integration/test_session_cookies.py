@@ -7,7 +7,9 @@ import time
 from pathlib import Path
 
 import pytest
-from cluster import SECRET_KEY, App, Cluster, Reply, wait_for
+
+from tests.support.service.cluster import SECRET_KEY, App, Cluster, Reply
+from tests.support.waiting import wait_for
 
 
 def cookie(reply: Reply) -> str | None:

@@ -8,9 +8,11 @@ import subprocess
 from collections.abc import Iterator
 
 import pytest
-from cluster import Cluster, program, wait_for
-from lag_proxy import Path as Proxy
-from lag_proxy import Proxies
+
+from tests.support.service.cluster import Cluster, program
+from tests.support.service.lag_proxy import Path as Proxy
+from tests.support.service.lag_proxy import Proxies
+from tests.support.waiting import wait_for
 
 SECONDS = "--seconds=0.5"
 

@@ -13,9 +13,11 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from cluster import TOKENS, USUAL, App, Cluster, wait_for
 
 from holdfast.server.worker import CONNECTIONS, REQUEST_SEC
+
+from tests.support.service.cluster import TOKENS, USUAL, App, Cluster
+from tests.support.waiting import wait_for
 
 MIB = 1024 * 1024
 #: The default container memory limit of role `app`, and the worker's share of it. The master process and the kernel's

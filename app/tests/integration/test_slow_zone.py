@@ -15,8 +15,18 @@ from statistics import median
 from typing import Any
 
 import pytest
-from cluster import SRC, TOKENS, USUAL, Reply, wait_for
-from three_zones import Zone, delayed_nodes, delayed_uplink, repeating, slow_disk, starved, three_zones
+
+from app.tests.integration.three_zones import (
+    Zone,
+    delayed_nodes,
+    delayed_uplink,
+    repeating,
+    slow_disk,
+    starved,
+    three_zones,
+)
+from tests.support.service.cluster import SRC, TOKENS, USUAL, Reply
+from tests.support.waiting import wait_for
 
 Fault = Callable[[Zone], AbstractContextManager[None]]
 #: A handover must have started by then.

@@ -5,10 +5,12 @@ import subprocess
 import time
 
 import pytest
-from cluster import PASSWORD, program, wait_for
-from two_regions import NAMES, Regions
 
 from holdfast.region.plan import region_plan
+
+from tests.support.service.cluster import PASSWORD, program
+from tests.support.service.two_regions import NAMES, Regions
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

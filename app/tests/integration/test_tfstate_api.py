@@ -11,8 +11,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cluster import TOKENS, USUAL, wait_for
-from states import encrypted, state, typical
+
+from tests.support.service.cluster import TOKENS, USUAL
+from tests.support.service.states import encrypted, state, typical
+from tests.support.waiting import wait_for
 
 ON = {"DATA_FORMAT": "2", "TFSTATE": "on", "NETWORK_TIMEOUT_SEC": "10"}
 KIB, MIB = 1 << 10, 1 << 20

@@ -10,9 +10,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from pki import authority, certificate
 
 from holdfast.nodes.tls import TlsSocket, client_context
+
+from tests.support.service.pki import authority, certificate
 
 LARGE = b"v" * 3_000_000
 Serve = Callable[[ssl.SSLSocket], None]

@@ -8,9 +8,11 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import App, Cluster, wait_for
 
 from holdfast.server.auth import hash_token
+
+from tests.support.service.cluster import App, Cluster
+from tests.support.waiting import wait_for
 
 
 def store(cluster: Cluster, **options: dict) -> None:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import subprocess
 import time
-from typing import Any
-
-from cluster import App, Cluster, loaded, wait_for
-from guards import guard
 
 from holdfast.nodes import scripts
+
+from app.tests.integration.guards import guard
+from app.tests.integration.node_faults import up
+from tests.support.service.cluster import App, Cluster, loaded
+from tests.support.waiting import wait_for
 
 
 def start(cluster: Cluster, grace: str = "1") -> tuple[App, list[App]]:
@@ -20,10 +21,6 @@ def start(cluster: Cluster, grace: str = "1") -> tuple[App, list[App]]:
 
 def registers(cluster: Cluster) -> dict[str, int]:
     return {n: sum(1 for _ in node.client().scan_iter("cp:*")) for n, node in cluster.nodes.items() if up(node)}
-
-
-def up(node: Any) -> bool:
-    return node.process is not None and node.process.poll() is None
 
 
 def store(cluster: Cluster, name: str, key: str, tag: str, vouched: str = "") -> list[bytes]:

@@ -16,7 +16,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from cluster import TOKENS, App, Cluster, wait_for
+
+from tests.support.service.cluster import TOKENS, App, Cluster
+from tests.support.waiting import wait_for
 
 AUTHORIZED = f"Host: x\r\nAuthorization: Bearer {TOKENS['boss']}\r\n".encode()
 READ = b"GET /read/k HTTP/1.1\r\n" + AUTHORIZED + b"\r\n"

@@ -8,16 +8,17 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import drill_files
 import pytest
-from cluster import Cluster, wait_for
-from lag_proxy import Proxies
-from live_drill import LiveDrill
-from test_probe import token
-from test_probe_faults import lines
 
 from holdfast.cli import main
 from holdfast.probe.records import encode, stamp
+
+from app.tests.integration.live_drill import LiveDrill
+from app.tests.integration.probe_command import lines, token
+from tests.support.service import drill_files
+from tests.support.service.cluster import Cluster
+from tests.support.service.lag_proxy import Proxies
+from tests.support.waiting import wait_for
 
 ROUND_TRIPS = {"ab": 0.04, "ac": 0.06, "bc": 0.08}
 NODES = {"a": "db_g1", "b": "db_g2", "c": "db_g3"}

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ap_node import EPOCH, ApNode, Refused
-from ap_replicator import Procedure, Process, need
-from events import Events, Network
-
 from holdfast.ap.collect import Collected, Collecting, Copy, Done, Drop, Failed, Inspect, Mark, Send, Step, collect
 from holdfast.nodes.guard import MEMBER, Guard
+
+from app.tests.simulation.ap_node import EPOCH, ApNode, Refused
+from app.tests.simulation.ap_replicator import Procedure, Process, need
+from app.tests.simulation.events import Events, Network
 
 
 class ApCollector(Process):

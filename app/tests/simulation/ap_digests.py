@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ap_node import ApNode
-from ap_replicator import Procedure, Process, need
-from events import Events, Network
-
 from holdfast.ap import divergence
 from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
+
+from app.tests.simulation.ap_node import ApNode
+from app.tests.simulation.ap_replicator import Procedure, Process, need
+from app.tests.simulation.events import Events, Network
 
 PERIOD_MS, LAG_MS = 400, 250
 #: The tombstone grace period for seeds that compare digests. It must be longer than the simulated run, or the digests

@@ -16,10 +16,6 @@ from types import SimpleNamespace
 from typing import Any
 from unittest import mock
 
-from ap_node import ApNode
-from ap_world import Result
-from events import Events
-
 from holdfast.ap import clocks, route, service
 from holdfast.ap.clock_watch import ClockWatch
 from holdfast.ap.sessions import Session
@@ -28,6 +24,10 @@ from holdfast.nodes import scripts
 from holdfast.nodes.command import Answer, Failed
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.ticks import PERIOD_SEC
+
+from app.tests.simulation.ap_node import ApNode
+from app.tests.simulation.ap_world import Result
+from app.tests.simulation.events import Events
 
 TIMEOUT_SEC, DRIFT_MS = 1.0, 500
 #: Simulated time units per second.

@@ -6,14 +6,14 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from events import Events
-
 from holdfast.ap import divergence
 from holdfast.ap.collect import Done, Marks, NodeState, highest
 from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
 from holdfast.kinds import Kind, is_gone
 from holdfast.versions import VALUE, Version
+
+from app.tests.simulation.events import Events
 
 EPOCH = 1
 DRIFT_MS = 500

@@ -6,10 +6,10 @@ from collections.abc import Callable, Generator
 from dataclasses import replace
 from typing import Any
 
-from ap_node import ApNode, Refused
-from events import Events, Network
-
 from holdfast.ap.positions import Next, Position, next_action, trim_point
+
+from app.tests.simulation.ap_node import ApNode, Refused
+from app.tests.simulation.events import Events, Network
 
 TIMEOUT = 15.0
 Call = Callable[[ApNode], Any]

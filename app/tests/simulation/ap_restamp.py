@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ap_node import DRIFT_MS, ApNode, Entry, newer
-from ap_replicator import Procedure, Process, need
-from events import Events, Network
-
 from holdfast.ap import clocks
 from holdfast.versions import Version
+
+from app.tests.simulation.ap_node import DRIFT_MS, ApNode, Entry, newer
+from app.tests.simulation.ap_replicator import Procedure, Process, need
+from app.tests.simulation.events import Events, Network
 
 
 class RestampOperator(Process):

@@ -6,17 +6,17 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
-from ap_collector import ApCollector
-from ap_digests import GRACE_MS, Digests
-from ap_node import ApNode, Refused, State, copied, deadline, newer
-from ap_replicator import Procedure, Process, Replicator, need
-from ap_restamp import RestampOperator
-from events import Events, Network
-
 from holdfast.ap.collect import highest
 from holdfast.ap.positions import Position, unmet
 from holdfast.ap.sessions import Session
 from holdfast.versions import Version
+
+from app.tests.simulation.ap_collector import ApCollector
+from app.tests.simulation.ap_digests import GRACE_MS, Digests
+from app.tests.simulation.ap_node import ApNode, Refused, State, copied, deadline, newer
+from app.tests.simulation.ap_replicator import Procedure, Process, Replicator, need
+from app.tests.simulation.ap_restamp import RestampOperator
+from app.tests.simulation.events import Events, Network
 
 #: Busy keys are written constantly. Calm keys are written rarely, so their tombstones get old enough to be collected.
 BUSY_KEYS, CALM_KEYS = ("x", "y", "z", "w"), ("a", "b", "c", "d", "e", "f")

@@ -9,12 +9,12 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import combinations
 
-from cp_world import REGION, CpWorld, Result
-from operator_of_nodes import Operator
-
 from holdfast.nodes.guard import MEMBER, counted, recorded
 from holdfast.repair.membership import Change, Claim, Goal, members_of
 from holdfast.repair.plan import NodeState, Stopped, inspect_nodes, majority, raise_interrupted, valid
+
+from app.tests.simulation.cp_world import REGION, CpWorld, Result
+from app.tests.simulation.operator_of_nodes import Operator
 
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])

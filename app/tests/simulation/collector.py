@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from cp_instance import Instance
-from events import Events, Network
-from nodes import SimNode
-
 from holdfast.cp.collect import Collected, Collecting, Dropped, collect
 from holdfast.cp.contract import NotDone
 from holdfast.kinds import is_tombstone
 from holdfast.versions import Tag
+
+from app.tests.simulation.cp_instance import Instance
+from app.tests.simulation.events import Events, Network
+from app.tests.simulation.nodes import SimNode
 
 ROUND_TIMEOUT = 15.0
 

@@ -6,8 +6,6 @@ from collections.abc import Callable
 from dataclasses import replace
 from unittest import mock
 
-from cp_instance import DEADLINE, Instance, Operation
-
 from holdfast.cp.ballot import Ballot, Change, Proposal
 from holdfast.cp.contract import Range, Reply
 from holdfast.cp.fast_ballot import FastBallot
@@ -16,6 +14,8 @@ from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import EMPTY, Decision, Read, Verdict, Write
 from holdfast.nodes.guard import unsettled
 from holdfast.versions import TOMBSTONE, VALUE, epoch_of
+
+from app.tests.simulation.cp_instance import DEADLINE, Instance, Operation
 
 
 class Request(Operation):

@@ -4,11 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from changing_world import SimChange
-from conditional_request import Listing
-from conditional_world import ConditionalWorld
-from cp_world import REGION
-
 from holdfast.cp.collect import collect
 from holdfast.cp.contract import GuardedRequest, Prepare, Query, Range, Store
 from holdfast.nodes.guard import PROMOTED, recorded
@@ -16,6 +11,11 @@ from holdfast.nodes.links import drive
 from holdfast.repair.heal import heal, readmit
 from holdfast.repair.membership import Goal
 from holdfast.versions import Tag
+
+from app.tests.simulation.changing_world import SimChange
+from app.tests.simulation.conditional_request import Listing
+from app.tests.simulation.conditional_world import ConditionalWorld
+from app.tests.simulation.cp_world import REGION
 
 KEY = "x"
 

@@ -8,13 +8,6 @@ from __future__ import annotations
 
 from unittest import mock
 
-from changing_world import ChangingWorld
-from conditional_request import Listing, Request
-from cp_world import KEYS, REGION, CpWorld, Result
-from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
-from nodes import CLOCK_AT_START
-from promoted_world import EPOCH, PromotedWorld, Settler
-
 from holdfast import kinds
 from holdfast.cp import ballot
 from holdfast.cp.ballot import Change
@@ -22,6 +15,13 @@ from holdfast.cp.contract import Condition, Range
 from holdfast.cp.registers import EMPTY, Verdict
 from holdfast.nodes.guard import PROMOTED, Guard
 from holdfast.versions import epoch_of
+
+from app.tests.simulation.changing_world import ChangingWorld
+from app.tests.simulation.conditional_request import Listing, Request
+from app.tests.simulation.cp_world import KEYS, REGION, CpWorld, Result
+from app.tests.simulation.nodes import CLOCK_AT_START
+from app.tests.simulation.promoted_world import EPOCH, PromotedWorld, Settler
+from tests.support.service.linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
 
 #: Operation mixes, one letter per operation: r read, l list, w write, d delete, n create if absent, c compare-and-set,
 #: x delete if unchanged, p write if present.

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from events import Events, Network
-from nodes import Group, SimNode
-
 from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Store
 from holdfast.cp.registers import Read, Send, Verdict, Write
 from holdfast.nodes.guard import RECOVERING, Guard, GuardBook, unsettled
 from holdfast.repair.plan import Inspect, NodeState, Step, StepReply
 from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
+
+from app.tests.simulation.events import Events, Network
+from app.tests.simulation.nodes import Group, SimNode
 
 DEADLINE = 100.0
 POLL_INTERVAL = 10.0

@@ -6,16 +6,16 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from itertools import islice, product
 
-from collector import Collector
-from cp_instance import Instance, Operation
-from events import Events, Network
-from linearizability import INFINITY, Op
-from nodes import SimNode
-from operator_of_nodes import Operator
-from zones import violation
-
 from holdfast.cp.registers import Verdict
 from holdfast.nodes.guard import MEMBER, RECOVERING, Guard, recorded
+
+from app.tests.simulation.collector import Collector
+from app.tests.simulation.cp_instance import Instance, Operation
+from app.tests.simulation.events import Events, Network
+from app.tests.simulation.nodes import SimNode
+from app.tests.simulation.operator_of_nodes import Operator
+from tests.support.service.linearizability import INFINITY, Op
+from tests.support.service.zones import violation
 
 REGION = "lab"
 KEYS = ("x", "y", "z")

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from nodes import SimNode
-
 from holdfast.cp.contract import GuardMismatch, NotDone, Register
 from holdfast.cp.registers import EMPTY
 from holdfast.repair import verify_steps as steps
 from holdfast.repair.plan import Inspect, Page
 from holdfast.repair.verify_steps import Entry, Found
+
+from app.tests.simulation.nodes import SimNode
 
 UNVERIFIED = NotDone("unverified", True)
 

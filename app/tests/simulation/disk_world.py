@@ -12,17 +12,17 @@ from contextlib import nullcontext
 from dataclasses import replace
 from unittest import mock
 
-from conditional_world import ConditionalWorld
-from cp_instance import Instance
-from cp_world import REGION, Result
-from disk_node import UNVERIFIED, DiskNode
-from operator_of_nodes import Operator
-
 from holdfast.cp.damage import is_possible, screened, tag_limit
 from holdfast.cp.registers import EMPTY, Verdict
 from holdfast.nodes.trust import Trust
 from holdfast.repair import verify
 from holdfast.repair.plan import NodeState
+
+from app.tests.simulation.conditional_world import ConditionalWorld
+from app.tests.simulation.cp_instance import Instance
+from app.tests.simulation.cp_world import REGION, Result
+from app.tests.simulation.disk_node import UNVERIFIED, DiskNode
+from app.tests.simulation.operator_of_nodes import Operator
 
 DAMAGE = ("reverted", "tail lost", "value flipped", "key flipped", "tag flipped", "floor flipped", "guard flipped")
 #: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).

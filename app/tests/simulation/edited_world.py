@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cp_instance import Instance
-from cp_world import CpWorld, Result
+from app.tests.simulation.cp_instance import Instance
+from app.tests.simulation.cp_world import CpWorld, Result
 
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {"nodes have no record of each other": (4, 50)}

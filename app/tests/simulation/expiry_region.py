@@ -10,10 +10,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ap_node import ApNode, State, copied, kind
-from events import Events
-from nodes import SimNode
-
 from holdfast import kinds
 from holdfast.ap import collect as ap
 from holdfast.ap import divergence
@@ -31,6 +27,10 @@ from holdfast.region.settle import settle
 from holdfast.repair.heal import heal, readmit
 from holdfast.settings import TOMBSTONE_GRACE_SEC
 from holdfast.versions import VALUE, Tag, WriterIds, hlc_of, sealed
+
+from app.tests.simulation.ap_node import ApNode, State, copied, kind
+from app.tests.simulation.events import Events
+from app.tests.simulation.nodes import SimNode
 
 NAMES = ("a", "b", "c")
 

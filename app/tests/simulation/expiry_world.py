@@ -10,10 +10,6 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import product
 
-from ap_world import Result
-from events import Events
-from expiry_region import NAMES, Region, Snapshot
-
 from holdfast import kinds
 from holdfast.ap.positions import staleness, worst
 from holdfast.cp.ballot import Proposal
@@ -22,6 +18,10 @@ from holdfast.nodes.status import Status
 from holdfast.region import compare
 from holdfast.region.promotion import UnfitNodes, check_horizon
 from holdfast.settings import EXPIRY_GRACE_SEC
+
+from app.tests.simulation.ap_world import Result
+from app.tests.simulation.events import Events
+from app.tests.simulation.expiry_region import NAMES, Region, Snapshot
 
 MINUTE = 60_000
 STEP, STEPS, CALM_STEPS = 3 * MINUTE, 110, 45

@@ -12,14 +12,15 @@ from functools import partial
 from types import SimpleNamespace
 from unittest import mock
 
-from events import Events
 from greenlet import getcurrent, greenlet
-from nodes import SimNode
 
 from holdfast.cp import queues, service
 from holdfast.cp.contract import Condition, GuardedRequest, Prepare, Query
 from holdfast.errors import NoQuorum, NotFound, OutcomeUnknown, PreconditionFailed
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook
+
+from app.tests.simulation.events import Events
+from app.tests.simulation.nodes import SimNode
 
 NAMES, KEY = ("a", "b", "c"), "hot"
 LOCAL_SEC, FSYNC_SEC = 0.0004, 0.001

@@ -10,8 +10,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from random import Random
 
-from events import Events
-
 from holdfast.cp.collect import Busy, Drop, Dropped, Held, Hold, Lock, Locked
 from holdfast.cp.contract import (
     Floored,
@@ -46,6 +44,8 @@ from holdfast.repair.plan import (
     StepReply,
     SwapGuard,
 )
+
+from app.tests.simulation.events import Events
 
 PAGE_KEYS = 2
 #: Node clocks start at this value, so that a clock that is behind still reads above zero.

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from events import Events, Network
-from nodes import SimNode
-
 from holdfast.cp.contract import NotDone
 from holdfast.repair.heal import heal, raise_epoch_of_majority, readmit
 from holdfast.repair.plan import (
@@ -20,6 +17,9 @@ from holdfast.repair.plan import (
     raise_interrupted,
     valid,
 )
+
+from app.tests.simulation.events import Events, Network
+from app.tests.simulation.nodes import SimNode
 
 ROUND_TIMEOUT = 12.0
 

@@ -14,13 +14,13 @@ from contextlib import suppress
 from dataclasses import replace
 from types import SimpleNamespace
 
-from lease_world import NAMES, PROMOTE, World
-
 from holdfast.nodes.guard import FENCED
 from holdfast.nodes.status import Status
 from holdfast.region import auto, detection, lease, status_json
 from holdfast.region.serving import RegionRefused
 from holdfast.settings import LEASED, TOMBSTONE_GRACE_SEC
+
+from app.tests.simulation.lease_world import NAMES, PROMOTE, World
 
 DETECTION_SEC, DEADLINE_SEC, RPO_SEC = 6, 27, 300
 WEST = SimpleNamespace(region="west", tombstone_grace_sec=TOMBSTONE_GRACE_SEC, changing=())

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ap_node import EPOCH, State, copied
-from ap_world import ApWorld, Result
-
 from holdfast.ap.sessions import Session
+
+from app.tests.simulation.ap_node import EPOCH, State, copied
+from app.tests.simulation.ap_world import ApWorld, Result
 
 WHEN = (100.0, 180.0)
 KEPT = 12

@@ -6,15 +6,15 @@ reading anything older means a lost write or a stale read.
 
 from __future__ import annotations
 
-from cp_world import KEYS, REGION, CpWorld, Result
-from linearizability import Op
-from operator_of_nodes import Operator
-
 from holdfast.cp.contract import Register
 from holdfast.nodes.guard import MEMBER, PROMOTED, Guard
 from holdfast.region.settle import settle
 from holdfast.repair.plan import Steps
 from holdfast.versions import TOMBSTONE, VALUE, Tag
+
+from app.tests.simulation.cp_world import KEYS, REGION, CpWorld, Result
+from app.tests.simulation.operator_of_nodes import Operator
+from tests.support.service.linearizability import Op
 
 EPOCH = 2
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).

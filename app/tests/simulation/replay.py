@@ -1,4 +1,6 @@
-"""Run seeds by hand: ``python tests/simulation/replay.py WORLD SEED [CONTROL]`` prints a trace of one seed.
+"""Prints the trace of one seed.
+
+    PYTHONPATH=app/src python -m app.tests.simulation.replay WORLD SEED [CONTROL]
 
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
 promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-hot,
@@ -10,24 +12,20 @@ from __future__ import annotations
 
 import sys
 import time
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "unit"), str(HERE.parents[1] / "src")]
+from app.tests.simulation.ap_fallback_world import ApFallbackWorld
+from app.tests.simulation.ap_world import ApWorld
+from app.tests.simulation.changing_world import ChangingWorld
+from app.tests.simulation.conditional_world import WORLDS
+from app.tests.simulation.cp_world import CpWorld
+from app.tests.simulation.disk_world import DiskWorld, RestartsWorld
+from app.tests.simulation.edited_world import EditedWorld
+from app.tests.simulation.expiry_world import ExpiryWorld
+from app.tests.simulation.promoted_ap_world import PromotedApWorld
+from app.tests.simulation.promoted_world import PromotedWorld
 
 
 def main() -> int:
-    from ap_fallback_world import ApFallbackWorld
-    from ap_world import ApWorld
-    from changing_world import ChangingWorld
-    from conditional_world import WORLDS
-    from cp_world import CpWorld
-    from disk_world import DiskWorld, RestartsWorld
-    from edited_world import EditedWorld
-    from expiry_world import ExpiryWorld
-    from promoted_ap_world import PromotedApWorld
-    from promoted_world import PromotedWorld
-
     worlds = {
         "cp": CpWorld,
         "disk": DiskWorld,

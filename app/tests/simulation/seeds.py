@@ -12,7 +12,7 @@ from typing import Protocol
 BATCH = 50
 #: The base number of busy seeds. Each simulation runs a fraction of this number, such as 60% for CP and 25% for AP. For
 #: a quick run during development, set SIMULATION_SEEDS=300.
-WANTED = int(os.environ.get("SIMULATION_SEEDS", "10000"))
+WANTED = int(os.environ.get("SIMULATION_SEEDS", "2000"))
 
 
 class Result(Protocol):
@@ -116,5 +116,5 @@ def find_violation(world: str, run: Run, control: str, known: int, limit: int) -
 def explain(world: str, total: Total, controls: frozenset[str] = frozenset()) -> str:
     seed, problem = min(total.problems)
     arguments = " ".join(f"'{c}'" for c in sorted(controls))
-    command = f"python app/tests/simulation/replay.py {world} {seed} {arguments}"
+    command = f"PYTHONPATH=app/src python -m app.tests.simulation.replay {world} {seed} {arguments}"
     return f"seed {seed}: {problem}\nreplay with a trace: {command}"

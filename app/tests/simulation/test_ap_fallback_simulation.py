@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from ap_fallback_world import CONTROLS, FAULTS, WRITES, run
-from seeds import WANTED, explain, find_violation, run_seeds
+
+from app.tests.simulation.ap_fallback_world import CONTROLS, FAULTS, WRITES, run
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 
 def test_an_abandoned_request_never_overwrites_a_later_write() -> None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from ap_world import CONTROLS, LEAST_FAULTS, LEAST_OPERATIONS, ApWorld, Result
-from seeds import WANTED, explain, find_violation, run_seeds
+
+from app.tests.simulation.ap_world import CONTROLS, LEAST_FAULTS, LEAST_OPERATIONS, ApWorld, Result
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 AP_WANTED = WANTED // 4
 

@@ -6,16 +6,17 @@ import contextlib
 from types import SimpleNamespace
 
 import pytest
-from changing_world import CHANGING, CONTROLS, FIVE, LAST_RESORT, THREE, SimChange, run
-from cp_world import REGION
-from events import Events
-from nodes import SimNode
-from seeds import WANTED, explain, find_violation, run_seeds
 
 from holdfast.cp.contract import NotDone
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import SwapGuard
+
+from app.tests.simulation.changing_world import CHANGING, CONTROLS, FIVE, LAST_RESORT, THREE, SimChange, run
+from app.tests.simulation.cp_world import REGION
+from app.tests.simulation.events import Events
+from app.tests.simulation.nodes import SimNode
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 #: Run at least 150 seeds. About one seed in 500 ends up needing manual repair (LAST_RESORT). With 100 seeds or fewer, a
 #: single such seed would exceed the test's limit of 1%.

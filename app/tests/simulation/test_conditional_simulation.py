@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from functools import partial
 
-import conditional_world
-import disk_world
 import pytest
-from conditional_scenes import SCENES, play
-from seeds import WANTED, explain, find_violation, run_seeds
+
+from app.tests.simulation import conditional_world, disk_world
+from app.tests.simulation.conditional_scenes import SCENES, play
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 #: The number of seeds per world. A short run needs few, because conditional_scenes.py covers the rare races.
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25

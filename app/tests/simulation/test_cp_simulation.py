@@ -9,11 +9,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from cp_world import CONTROLS, LEAST_FAULTS, LEAST_OPERATIONS, CpWorld, Result
-from events import Events
-from linearizability import INFINITY, Op, linearizable
-from seeds import WANTED, explain, find_violation, run_seeds
-from zones import violation
+
+from app.tests.simulation.cp_world import CONTROLS, LEAST_FAULTS, LEAST_OPERATIONS, CpWorld, Result
+from app.tests.simulation.events import Events
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
+from tests.support.service.linearizability import INFINITY, Op, linearizable
+from tests.support.service.zones import violation
 
 CP_WANTED = WANTED * 6 // 10
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from functools import partial
 
 import pytest
-from disk_world import DAMAGE, run
-from seeds import WANTED, explain, run_seeds
+
+from app.tests.simulation.disk_world import DAMAGE, run
+from app.tests.simulation.seeds import WANTED, explain, run_seeds
 
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
 #: Faults and events that must occur more than once per 25 seeds.

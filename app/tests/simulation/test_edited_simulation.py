@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from edited_world import CONTROLS, run
-from seeds import WANTED, explain, find_violation, run_seeds
+
+from app.tests.simulation.edited_world import CONTROLS, run
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 EDITED_WANTED = WANTED * 2 // 100
 

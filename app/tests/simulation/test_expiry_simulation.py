@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import Counter
 
 import pytest
-from expiry_world import CONTROLS, run
-from seeds import WANTED, find_violation
+
+from app.tests.simulation.expiry_world import CONTROLS, run
+from app.tests.simulation.seeds import WANTED, find_violation
 
 SEEDS = WANTED // 40 if WANTED >= 10_000 else 8
 
@@ -15,7 +16,7 @@ def test_no_overwritten_value_reappears_and_every_expired_key_is_collected() -> 
     seen: Counter[str] = Counter()
     for seed in range(SEEDS):
         result = run(seed, frozenset())
-        assert not result.problem, f"python app/tests/simulation/replay.py expiry {seed}"
+        assert not result.problem, f"PYTHONPATH=app/src python -m app.tests.simulation.replay expiry {seed}"
         seen += result.seen
     for what in ("cp collection", "ap collection", "repair", "promotion", "recovery", "adoption", "failover", "replay"):
         assert seen[what] > SEEDS / 10, what

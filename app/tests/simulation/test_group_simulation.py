@@ -8,14 +8,15 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from events import Events
-from nodes import Group, SimNode
 
 from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Request
 from holdfast.cp.registers import Read, Verdict, Write
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.repair.plan import StepReply
 from holdfast.versions import VALUE
+
+from app.tests.simulation.events import Events
+from app.tests.simulation.nodes import Group, SimNode
 
 NAMES = ("a", "b", "c")
 

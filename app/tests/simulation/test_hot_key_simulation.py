@@ -4,12 +4,13 @@ from contextlib import suppress
 from functools import partial
 
 import pytest
-from hot_key_world import KEY, HotKeyWorld, counter, lock, overwrite
 
 from holdfast.cp import proposer, queues
 from holdfast.cp.contract import Condition, NotDone, Register, Store
 from holdfast.errors import NoQuorum, NoRoom, OutcomeUnknown, PreconditionFailed
 from holdfast.versions import Tag
+
+from app.tests.simulation.hot_key_world import KEY, HotKeyWorld, counter, lock, overwrite
 
 OLD = str(Tag(1, 1, "0" * 28))
 PRESENT, UNCHANGED = Condition(True), Condition(True, OLD)
@@ -53,7 +54,7 @@ def test_negative_control_throughput_drops_if_workers_do_not_wait_for_other_ball
 
 
 def test_a_ballot_that_waits_for_slow_disks_is_not_pre_empted(monkeypatch):
-    monkeypatch.setattr("hot_key_world.FSYNC_SEC", 0.05)
+    monkeypatch.setattr("app.tests.simulation.hot_key_world.FSYNC_SEC", 0.05)
     counts = HotKeyWorld(0.002).contend(counter, 32, 2.0).counts
     assert counts["5xx"] == 0
     assert counts["done"] > 15

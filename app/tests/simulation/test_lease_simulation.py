@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections import Counter
 
 import pytest
-from lease_world import CONTROLS, World
-from partition_world import CONTROLS as DETECTION_CONTROLS
-from partition_world import PartitionWorld
-from seeds import WANTED
+
+from app.tests.simulation.lease_world import CONTROLS, World
+from app.tests.simulation.partition_world import CONTROLS as DETECTION_CONTROLS
+from app.tests.simulation.partition_world import PartitionWorld
+from app.tests.simulation.seeds import WANTED
 
 SEEDS = max(100, WANTED // 20)
 

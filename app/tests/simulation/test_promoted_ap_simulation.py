@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from promoted_ap_world import CONTROLS, run
-from seeds import WANTED, explain, find_violation, run_seeds
+
+from app.tests.simulation.promoted_ap_world import CONTROLS, run
+from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
 
 PROMOTED_AP_WANTED = WANTED // 20
 

@@ -3,8 +3,9 @@
 from collections import Counter
 
 import pytest
-from seeds import WANTED
-from switchover_world import CONTROLS, World
+
+from app.tests.simulation.seeds import WANTED
+from app.tests.simulation.switchover_world import CONTROLS, World
 
 SEEDS = max(300, WANTED // 10)
 

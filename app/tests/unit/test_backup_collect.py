@@ -8,7 +8,6 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from fake_node import START, FakeNode
 
 from holdfast import moments
 from holdfast.backup import clock_steps, restore
@@ -19,6 +18,8 @@ from holdfast.backup.errors import Refused
 from holdfast.backup.node_facts import NodeFacts
 from holdfast.backup.plan import Plan
 from holdfast.backup.sets import Base, Set
+
+from app.tests.unit.fake_node import START, FakeNode
 
 NOW = 1_777_630_300.4
 LINE = moments.stamp(NOW - 600) + "-abcdef"

@@ -10,11 +10,12 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from fake_node import START, FakeNode, command, run
 
 from holdfast.backup import sets as backup_sets
 from holdfast.backup.aof_links import AofLinks, Watch
 from holdfast.backup.errors import Refused
+
+from app.tests.unit.fake_node import START, FakeNode, command, run
 
 
 @pytest.fixture

@@ -8,13 +8,14 @@ import time
 from pathlib import Path
 
 import pytest
-from fake_node import START, FakeNode, run
 
 from holdfast.backup import collect
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import sets as backup_sets
 from holdfast.backup.errors import Refused
 from holdfast.backup.node_facts import NodeFacts
+
+from app.tests.unit.fake_node import START, FakeNode, run
 
 
 @pytest.fixture

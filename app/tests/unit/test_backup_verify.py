@@ -9,7 +9,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from fake_node import START, FakeNode, run
 
 from holdfast import moments
 from holdfast.backup import census, restore
@@ -18,6 +17,8 @@ from holdfast.backup import verify as backup_verify
 from holdfast.backup.errors import Refused
 from holdfast.backup.plan import Part, Plan
 from holdfast.backup.sets import Base, Set
+
+from app.tests.unit.fake_node import START, FakeNode, run
 
 OLD, NEW = moments.stamp(START) + "-aaaaaa", moments.stamp(START + 7200) + "-bbbbbb"
 

@@ -6,14 +6,14 @@ import re
 from pathlib import Path
 
 import pytest
-from drill_files import at, record, write
-from test_evidence_verdict import good, run_report
 
 from holdfast.evidence.history import runs
 from holdfast.evidence.index_page import index_page
 from holdfast.evidence.textfile import textfile
 from holdfast.probe.acks import Acks, WriterLog
 from holdfast.probe.records import Layout
+
+from tests.support.service.drill_files import at, good, record, run_report, write
 
 
 @pytest.mark.parametrize(

@@ -9,11 +9,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from drill_files import at, ended, phase, probe, record, verified, write
 
 from holdfast.cli import main
 from holdfast.evidence.formatting import duration, percent
 from holdfast.evidence.markup import Html, tag, text
+
+from tests.support.service.drill_files import at, ended, phase, probe, record, verified, write
 
 EVIL = "<script>alert(1)</script>\"'><img src=x onerror=alert(1)>&amp;\u202egnp.exe\x00\ud800"
 KNOWN = set(

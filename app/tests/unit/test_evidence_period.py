@@ -9,12 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from drill_files import dated, year
 
 from holdfast.agent import record as agent_record
 from holdfast.cli import main
 from holdfast.evidence import period
 from holdfast.region.lease import AGENT, CLAIMED, DRILL, Record
+
+from tests.support.service.drill_files import dated, year
 
 
 def report(root: Path, first: str = "2025-01-01", last: str = "2025-12-31", code: int = 3) -> Any:

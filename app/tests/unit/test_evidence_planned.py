@@ -7,10 +7,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from drill_files import at, ended, probe, record, verified, write
-from probe_lines import Lines
 
 from holdfast.cli import main
+
+from tests.support.service.drill_files import at, ended, probe, record, verified, write
+from tests.support.service.probe_lines import Lines
 
 FAILBACK = {"runbook": "dr_failback", "fault": {"kind": "none", "at": at(10)}}
 

@@ -8,20 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from drill_files import at, ended, phase, probe, record, verified, write
-from probe_lines import Lines
 
 from holdfast.cli import main
 
-
-def run_report(directory: Path) -> tuple[int, dict[str, Any]]:
-    code = main(["evidence", "report", str(directory)])
-    assert (directory / "report.html").read_text().startswith("<!DOCTYPE html>")
-    return code, json.loads((directory / "record.json").read_text())
-
-
-def good(*modes: str, lost: dict[str, list[int]] | None = None, gap: tuple[float, float] = (10, 16)) -> Lines:
-    return verified(ended(probe(*modes, gap=gap)), lost)
+from tests.support.service.drill_files import at, ended, good, phase, probe, record, run_report, verified, write
+from tests.support.service.probe_lines import Lines
 
 
 def test_a_drill_within_its_targets_passes_with_the_expected_rto(tmp_path: Path) -> None:

@@ -11,7 +11,6 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from statuses import AWAY, NAMES, copy, primary
 
 import holdfast
 from holdfast.cli import main
@@ -24,6 +23,8 @@ from holdfast.health.page import health_page
 from holdfast.health.report import Report, merge_reports
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status, other_name
+
+from tests.support.service.statuses import AWAY, NAMES, copy, primary
 
 HOSTS = {node: f"192.0.2.{number}" for number, node in enumerate(NAMES, 1)}
 WEST = {node: primary(node) for node in NAMES}

@@ -6,13 +6,14 @@ import json
 from dataclasses import replace
 
 import pytest
-from statuses import AWAY, NAMES, primary
 
 from holdfast.health.diagnosis import HUNG, LARGE_LOST, REFUSED, SILENT, UNACCEPTED, RegionView, diagnose
 from holdfast.health.findings import Finding, detected
 from holdfast.health.links import Probe, link_findings, partly_connected
 from holdfast.health.page import health_page
 from holdfast.health.report import Report, merge_reports
+
+from tests.support.service.statuses import AWAY, NAMES, primary
 
 ADDRESSES = {node: f"192.0.2.{number}" for number, node in enumerate(NAMES, 1)}
 

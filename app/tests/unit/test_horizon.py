@@ -6,7 +6,6 @@ Covers wrong clocks and other states that tests/simulation does not reach.
 from dataclasses import replace
 
 import pytest
-from test_region_adopt import GRACE, NAMES, T, node, restored
 
 from holdfast import moments
 from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING
@@ -14,6 +13,8 @@ from holdfast.nodes.horizon import LEASE_SUFFIX, Blocked, Blocker, Checkpoint, P
 from holdfast.region import status_json
 from holdfast.region.adoption import NEWEST, RestoreTarget, adopt_plan
 from holdfast.region.promotion import UnfitNodes, promote_plan
+
+from app.tests.unit.restored_statuses import GRACE, NAMES, T, node, restored
 
 NOW = 10_000_000
 

@@ -4,7 +4,8 @@ from itertools import permutations
 from random import Random
 
 import pytest
-from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
+
+from tests.support.service.linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
 
 FIRST = Op(0, 1, "write", "a", None, "1")
 

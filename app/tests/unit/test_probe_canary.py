@@ -6,11 +6,12 @@ import json
 from typing import Any
 
 import pytest
-from probe_lines import Lines
 
 from holdfast.cli import main
 from holdfast.probe.canary import Verdict, evaluate, stats_by_mode
 from holdfast.probe.report import NoRun
+
+from tests.support.service.probe_lines import Lines
 
 
 class Zones(Lines):

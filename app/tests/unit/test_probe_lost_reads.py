@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from test_probe_report import healthy
+
+from tests.support.service.probe_lines import healthy
 
 
 @pytest.mark.parametrize(

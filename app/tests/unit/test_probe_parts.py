@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
 from pathlib import Path
 from random import Random
 
 import pytest
-from probe_lines import LAYOUT, Lines
 
 from holdfast import cli
 from holdfast.errors import NotFound, SettingsError
@@ -24,6 +22,8 @@ from holdfast.probe.records import Layout, decode, encode, parse_time, stamp
 from holdfast.probe.responses import outcome, parse, seen_fields
 from holdfast.probe.series import Intervals, Latencies, longest_gap
 from holdfast.server.responses import Found, as_json, failed
+
+from tests.support.service.probe_lines import LAYOUT, Lines
 
 
 def test_the_longest_gap_includes_both_ends_of_the_range() -> None:
@@ -272,7 +272,7 @@ print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, th
 """
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root is given real-time priority")
+@pytest.mark.root  # only root is given real-time priority
 @pytest.mark.parametrize(("uid", "expected"), [((), "realtime True True"), (("65534",), "normal False True")])
 def test_only_root_gets_realtime_scheduling_and_only_for_the_main_thread(uid: tuple[str, ...], expected: str) -> None:
     if not uid and subprocess.run(["chrt", "--rr", "1", "true"], check=False).returncode:

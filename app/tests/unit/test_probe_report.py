@@ -3,18 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from probe_lines import LAYOUT, Lines
 
 from holdfast.probe.rendering import render
 from holdfast.probe.report import NoRun, Report
 
-
-def healthy(count: int = 20, *modes: str) -> Lines:
-    lines = Lines(*modes)
-    for mode in modes or ("cp",):
-        for seq in range(1, count + 1):
-            lines.write(seq, float(seq), mode=mode)
-    return lines
+from tests.support.service.probe_lines import LAYOUT, Lines, healthy
 
 
 def test_a_healthy_run_has_full_availability_and_no_losses() -> None:

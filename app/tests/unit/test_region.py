@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from statuses import AWAY, NAMES, copy, primary
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status, served_by, serving_epoch, superseded_by, with_last_heartbeat
@@ -20,6 +19,8 @@ from holdfast.region.serving import (
     to_self_fence,
     to_unfence,
 )
+
+from tests.support.service.statuses import AWAY, NAMES, copy, primary
 
 GRACE = 60.0
 WEST = {n: primary(n) for n in NAMES}

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
+from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from holdfast.region.adoption import RestoreTarget, adopt_plan
 from holdfast.region.compare import ActiveRegion, Entry, classify
@@ -15,18 +15,7 @@ from holdfast.region.promotion import Promotion, promote_plan
 from holdfast.region.serving import RegionRefused
 from holdfast.versions import VALUE
 
-NAMES = ("a", "b", "c")
-T = "2026-05-01T10:14:59Z"
-GRACE = 60.0
-
-
-def node(name: str, state: str, epoch: int = 1, region: str = "east", **more: object) -> Status:
-    made = Status(True, guard=Guard(state, region, name, epoch, 1, f"inc-{name}"), run_id=f"run-{name}")
-    return replace(made, **more)  # type: ignore[arg-type]
-
-
-def restored(name: str, **more: object) -> Status:
-    return node(name, RECOVERING, **{"restored_to": T, **more})  # type: ignore[arg-type]
+from app.tests.unit.restored_statuses import GRACE, NAMES, T, node, restored
 
 
 def adopted(name: str, state: str, epoch: int = 3) -> Status:

@@ -11,22 +11,19 @@ from typing import Any
 import pytest
 
 from holdfast.errors import SettingsError
-from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
+from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
-from holdfast.region.compare import SLACK_MS, ActiveRegion, Entry, classify, plan
+from holdfast.region.compare import SLACK_MS, ActiveRegion, Entry, classify
 from holdfast.region.edge_store import Reply
 from holdfast.region.lost_writes import Content, LostFile, read_lines, read_summary
 from holdfast.region.replay import Replay
 from holdfast.region.replay import classify as judge_replay
 from holdfast.region.serving import RegionRefused
 
-NAMES = ("a", "b", "c")
+from app.tests.unit.compared_regions import EAST, NAMES, WEST, cp, planned, status
+
 WRITTEN_MS = 1_000_000
 SERVING = ActiveRegion("east", 2, NAMES, {}, 2, {"cp": "", "ap": ""})
-
-
-def cp(epoch: int, counter: int, kind: str = "v") -> Entry:
-    return Entry(f"{epoch:08x}.{counter:016x}.{'1' * 28}", kind)
 
 
 def ap(epoch: int, ms: int, kind: str = "v", origin: str = "a", replaced: str = "") -> Entry:
@@ -186,17 +183,7 @@ def test_a_write_may_have_been_acknowledged_if_unreadable_nodes_could_complete_i
     assert classify("cp", on("a", OLD), {}, SERVING, silent=1).acknowledged
 
 
-def status(node: str, region: str, epoch: int, state: str, members: int = 1, **more: Any) -> Status:
-    return Status(True, guard=Guard(state, region, node, epoch, members, f"inc-{node}"), run_id=f"run-{node}", **more)
-
-
-WEST = {n: status(n, "west", 2, FENCED) for n in NAMES}
-EAST = {n: status(n, "east", 2, MEMBER, 2, copied_ms=5) for n in NAMES}
 AWAY = Status(False, "connect")
-
-
-def planned(own: Any, peers: Any, without: str = "", without_peers: str = "") -> Any:
-    return plan(own, peers, "west", frozenset(without), frozenset(without_peers))
 
 
 def test_the_plan_separates_readable_and_unreadable_nodes() -> None:

@@ -6,11 +6,12 @@ import re
 from dataclasses import replace
 
 import pytest
-from statuses import AWAY, NAMES, copy, primary
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from holdfast.region.opening import Opening, history, opening
+
+from tests.support.service.statuses import AWAY, NAMES, copy, primary
 
 GONE = dict.fromkeys(NAMES, AWAY)
 REPLICAS = {n: copy(n) for n in NAMES}

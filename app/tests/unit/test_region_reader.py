@@ -7,13 +7,14 @@ from hashlib import sha1
 from typing import Any
 
 import pytest
-from test_region_compare import EAST, NAMES, WEST, cp, planned, status
 
 from holdfast.nodes.status import Status
 from holdfast.region.compare import Entry
 from holdfast.region.compare_command import CompareCommand
 from holdfast.region.compare_reader import Comparison, ServingUnread
 from holdfast.region.scan import ReadFailed
+
+from app.tests.unit.compared_regions import EAST, NAMES, WEST, cp, planned, status
 
 Node = dict[bytes, tuple[Entry, bytes]]
 SLOW = cp(1, 9).version

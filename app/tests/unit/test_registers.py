@@ -5,11 +5,12 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
-from linearizability import INFINITY, Op, linearizable
 
 from holdfast.cp.contract import NotDone, Query, Register, Reply, Store
 from holdfast.cp.registers import EMPTY, Read, Verdict, Write
 from holdfast.versions import TOMBSTONE, VALUE, Tag
+
+from tests.support.service.linearizability import INFINITY, Op, linearizable
 
 NODES = ("a", "b", "c")
 SURE = NotDone("refused", True)

@@ -23,7 +23,7 @@ APP, CLI, LIB = "app/src/holdfast", "cli/holdfast_cli", "lib/holdfast_ops"
 #: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches slashes. A file affects
 #: the groups of every row that it matches.
 AREAS = {
-    "*.md docs LICENSE .* app/benchmarks app/tests/unit tests/policy tests/lint": "",
+    "*.md docs LICENSE .* app/tests/unit tests/policy tests/lint": "",
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
     "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
@@ -46,12 +46,17 @@ AREAS = {
     "roles/edge": "edge distance",
     f"{LIB}/changes roles/safeguards roles/firewall playbooks/tasks playbooks/hosts.yml playbooks/zones.yml *_lock.*": "mistakes",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
-    + " molecule/shared molecule/tests/roles .config/molecule *role_host.py": "roles",
+    + " molecule/shared molecule/tests/roles molecule/tests/conftest.py .config/molecule *role_host.py": "roles",
     f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",
     f"{APP}/probe {LIB}/drill roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
     f"{LIB}/checklist.py roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
     f"{LIB}/region {LIB}/drill roles/_common": "failover second_faults switchover",
-    f"{LIB}/region/membership.py": "change_zones",
+    f"{APP}/repair/membership.py {LIB}/region/membership.py": "change_zones replace_host",
+    f"roles/redis_node {LIB}/redis_nodes.py {APP}/nodes": "failover switchover auto_drills change_zones",
+    "roles/edge/tasks roles/app/tasks roles/firewall": "failover",
+    f"{APP}/cp {APP}/ap {APP}/server": "client zone_loss upgrade_armed",
+    f"{APP}/probe/canary.py roles/drill/tasks/judge.yml roles/images": "versions",
+    "app/benchmarks docs/settings.md": "service",
     f"{LIB}/receivers.py": "monitoring",
     f"{LIB}/restore": "restore_node restore_region recover",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
@@ -67,10 +72,9 @@ AREAS = {
     f"{LIB}/rollout roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
     "roles/upkeep roles/docker_engine": "reboots",
     "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
-    "roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
+    "docs/alerts roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
 }
-#: Where the lab's tests import their helpers from.
-HELPERS = ("molecule/tests", "molecule/tests/one_file", "tests/support", "tests/repositories")
+TESTS = re.compile(r"(app/|molecule/)?tests/")
 
 
 def matches(file: str, pattern: str) -> bool:
@@ -78,17 +82,25 @@ def matches(file: str, pattern: str) -> bool:
 
 
 @functools.cache
+def _imported_helpers(file: Path) -> list[Path]:
+    modules = []
+    for module, names in re.findall(r"^from ((?:app\.)?tests[\w.]*) import (\([^)]*|.*)", file.read_text(), re.MULTILINE):
+        modules += [module, f"{module}.__init__", *(f"{module}.{name}" for name in re.findall(r"\w+", names))]
+    return [path for module in modules if (path := paths.ROOT / f"{module.replace('.', '/')}.py").exists()]
+
+
+@functools.cache
 def _test_files(group: str) -> frozenset[str]:
-    """The files that the group's commands name, and the helpers that those import."""
-    named = [paths.ROOT / word for command in GROUPS[group].commands for word in command if re.match(r"(app/|molecule/)?tests/", word)]
-    pending = [file for path in named for file in (path, *path.rglob("*")) if file.is_file()]
+    """The files that the group's commands name, their conftest.py files, and the helpers that those import."""
+    named = [paths.ROOT / word for command in GROUPS[group].commands for word in command if TESTS.match(word)]
+    pending = [file for path in named for file in (path, *path.rglob("*"))]
+    pending += [parent / "conftest.py" for path in named for parent in path.parents if parent.is_relative_to(paths.ROOT)]
     found: set[Path] = set()
     while pending:
-        if (file := pending.pop()) not in found:
+        if (file := pending.pop()) not in found and file.is_file():
             found.add(file)
-            modules = re.findall(r"^(?:from|import) (\w+)", file.read_text(), re.MULTILINE) if file.suffix == ".py" else []
-            pending += filter(Path.exists, (paths.ROOT / directory / f"{module}.py" for module in modules for directory in HELPERS))
-    return frozenset(str(file.relative_to(paths.ROOT)) for file in found if file != paths.ROOT / "molecule/tests/conftest.py")
+            pending += _imported_helpers(file) if file.suffix == ".py" else []
+    return frozenset(str(file.relative_to(paths.ROOT)) for file in found)
 
 
 @functools.cache
@@ -119,10 +131,16 @@ def changed_files(base: str, root: Path = paths.ROOT) -> list[str]:
     return _listed(root, "diff", "--name-only", "--no-renames", fork.strip()) + _listed(root, "ls-files", "--others", "--exclude-standard")
 
 
+def _may_affect(file: str, group: str) -> bool:
+    """AREAS is only a guess, so rule out no more than other groups' test modules and pages that no test of this one follows."""
+    own_group_only = file.endswith(".md") or (TESTS.match(file) and Path(file).name.startswith("test_"))
+    return not own_group_only or group in groups_of(file)
+
+
 def fingerprint(group: str, root: Path = paths.ROOT) -> str:
-    """A hash of the group's commands and of every file that affects the group."""
+    """A hash of the group's commands and of every file that could change its result."""
     digest = hashlib.sha256(repr(GROUPS[group].commands).encode())
     for file in sorted(_listed(root, "ls-files", "--cached", "--others", "--exclude-standard")):
-        if group in groups_of(file) and (root / file).is_file():
+        if _may_affect(file, group) and (root / file).is_file():
             digest.update(os.fsencode(file) + hashlib.sha256((root / file).read_bytes()).digest())
     return digest.hexdigest()

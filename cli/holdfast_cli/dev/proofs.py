@@ -3,6 +3,7 @@
 Keep a group within 45 minutes on two cores. Split one that outgrows that.
 """
 
+import os
 from typing import NamedTuple
 
 from holdfast_ops import paths
@@ -10,6 +11,7 @@ from holdfast_ops import paths
 from .commands import PYTHON, ROLE_SCENARIOS, TOOLING, molecule, pytest
 
 LAB = [PYTHON, f"{paths.ROOT}/bin/lab"]
+SEEDS = os.environ.get("SIMULATION_SEEDS", "10000")
 NODE_FAULTS = "node or password or certificate or disk or damaged"
 GIVEN_CERTIFICATE = "molecule/tests/serving/test_given_certificate.py"
 
@@ -46,7 +48,10 @@ def long(*arguments: str) -> list[str]:
 
 
 GROUPS = {
-    "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
+    "service": Group(
+        "10,000 simulation seeds; long integration tests",
+        [["env", f"SIMULATION_SEEDS={SEEDS}", *pytest("app/tests/simulation")], long("app/tests/integration")],
+    ),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
     "client": Group("each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),

@@ -51,7 +51,7 @@ STAGES: dict[str, list[list[str]]] = {
         bounded("-m", "not long", "tests/client"),
     ],
     "pure": [bounded("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
-    "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
+    "simulation": [pytest("app/tests/simulation")],
     "integration": [bounded(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Reset first: Molecule's state outside the checkout may list hosts that no longer exist.
     "molecule": [tool("molecule", "reset"), molecule("default", "failover")],

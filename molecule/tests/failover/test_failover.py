@@ -10,11 +10,13 @@ from pathlib import Path
 from urllib.parse import urljoin
 
 import pytest
-from clients import ROOT, play, wait_until_ready
-from colleague import Colleague
-from measured import hosts_first
-from programs import succeeded
-from regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
+
+from tests.support import ROOT
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.colleague import Colleague
+from tests.support.lab.measured import hosts_first
+from tests.support.lab.regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
+from tests.support.programs import succeeded
 
 #: Drill options with a low request rate. All hosts may share two cores, so at higher rates the drill would measure CPU saturation.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}

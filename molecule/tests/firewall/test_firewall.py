@@ -4,9 +4,10 @@ import concurrent.futures
 import itertools
 
 import pytest
-from clients import Client, Disks, play, wait_until_ready
-from ports import connects
-from programs import succeeded
+
+from tests.support.lab.clients import Client, Disks, play, wait_until_ready
+from tests.support.lab.ports import connects
+from tests.support.programs import succeeded
 
 HOSTS = "playbooks/hosts.yml"
 #: The ports that services in the lab listen on.

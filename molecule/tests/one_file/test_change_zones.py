@@ -1,12 +1,10 @@
 """A region with a standby grows from three zones to five, and then shrinks to three again, while clients write."""
 
-from measured import measured
-from own_servers import CHANGE, MORE, SITE, UNCHANGED, assert_node_count
-from rotations import kill_at
-from stored import Stored
-from watched import no_new_alerts
-
-pytest_plugins = ["own_servers"]
+from tests.support.lab.measured import measured
+from tests.support.lab.own_servers import CHANGE, MORE, SITE, UNCHANGED, assert_node_count
+from tests.support.lab.rotations import kill_at
+from tests.support.lab.stored import Stored
+from tests.support.lab.watched import no_new_alerts
 
 
 def test_adding_two_zones_resumes_after_a_kill_and_fails_no_request(user, tmp_path):

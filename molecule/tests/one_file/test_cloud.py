@@ -15,14 +15,16 @@ from pathlib import Path
 
 import pytest
 import yaml
-from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
-from cloud import NETWORKS, Cloud
 from holdfast_cli.lab import hosts
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
-from measured import hosts_first
-from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts, make_minimal
-from regions import health, until
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
+from tests.support.lab.cloud import NETWORKS, Cloud
+from tests.support.lab.measured import hosts_first
+from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts, make_minimal
+from tests.support.lab.regions import health, until
 
 #: Not the defaults, so that the name servers, monitors, drills and runbooks must follow the inventory.
 PORTS = {"cp": 443, "ap": 8443}

@@ -8,7 +8,9 @@ import sys
 import tomllib
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 PYTHON = f"3.{int(re.search(r'<3[.]([0-9]+)', PROJECT['requires-python'])[1]) - 1}"

@@ -6,11 +6,9 @@ Each test continues from the one before. The lab's hosts are recreated for them,
 
 import re
 
-from measured import measured
-from own_servers import SITE, UNCHANGED, assert_node_count
-from stored import Stored
-
-pytest_plugins = ["own_servers"]
+from tests.support.lab.measured import measured
+from tests.support.lab.own_servers import SITE, UNCHANGED, assert_node_count
+from tests.support.lab.stored import Stored
 
 
 def test_site_turns_empty_servers_into_a_working_service(user):

@@ -10,26 +10,24 @@ import pickle
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT
-from conftest import PORTS
 from holdfast_cli.deploy import kit_page
 from holdfast_ops.lab.inventory import address_prefix
-from local_servers import free_port
-from own_servers import SITE, UNCHANGED, Deployer, make_hosts, start_all_hosts
-from regions import region_status, until
-from stored import Stored
 
-sys.path.insert(0, str(ROOT / "tests" / "repositories"))
-
-from delayed_link import delayed
-from history import History
-from servers import Sshd, new_key
+from tests.support import ROOT
+from tests.support.lab.access import PORTS
+from tests.support.lab.clients import USERS_ENVIRONMENT
+from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, make_hosts, start_all_hosts
+from tests.support.lab.regions import region_status, until
+from tests.support.lab.stored import Stored
+from tests.support.local_servers import free_port
+from tests.support.repositories.delayed_link import delayed
+from tests.support.repositories.history import History
+from tests.support.repositories.servers import Sshd, new_key
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
 #: Hosts that are recovered at a new address: inventory name -> the lab machine that has that address.

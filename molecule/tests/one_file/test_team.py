@@ -13,12 +13,14 @@ import subprocess
 import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from clients import ROOT, wait_until_ready
-from git_clones import clone, commit, git
 from holdfast_ops import paths
-from own_servers import REGION, SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
-from regions import health, west
-from stored import Stored
+
+from tests.support import ROOT
+from tests.support.git_clones import clone, commit, git
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.own_servers import REGION, SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
+from tests.support.lab.regions import health, west
+from tests.support.lab.stored import Stored
 
 PLACE = paths.STATE / "team"
 ORIGIN, BENS_KEY = PLACE / "origin.git", PLACE / "bens-key"

@@ -11,7 +11,6 @@ import shutil
 import signal
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from contextlib import closing, contextmanager, suppress
@@ -19,24 +18,23 @@ from pathlib import Path
 
 import pytest
 import yaml
-from alert_sink import Sink
-from applications import DOMAIN, Application, lab_dns
-from clients import ROOT, USERS_ENVIRONMENT, kv_client, wait_until_ready
-from conftest import PORTS
 from holdfast.probe.resolver import NameServer, ask
 from holdfast_cli.lab import delay, hosts
 from holdfast_cli.progress import Report
 from holdfast_client import Client, ConditionFailed
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
-from local_servers import free_port
-from own_servers import REGION, SERVERS, SITE, UNCHANGED, Deployer, make_hosts
-from regions import last_answer, region_status, until
-from watched import fired, query
 
-sys.path.insert(0, str(ROOT / "tests" / "repositories"))
-
-from servers import Sshd
+from tests.support import ROOT
+from tests.support.alert_sink import Sink
+from tests.support.lab.access import PORTS
+from tests.support.lab.applications import DOMAIN, Application, lab_dns
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
+from tests.support.lab.own_servers import REGION, SERVERS, SITE, UNCHANGED, Deployer, make_hosts
+from tests.support.lab.regions import last_answer, region_status, until
+from tests.support.lab.watched import fired, query
+from tests.support.local_servers import free_port
+from tests.support.repositories.servers import Sshd
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-three-sites-proof")
 #: The delay on each host's link. A round trip crosses both links twice: a-b takes 40 ms, a-c 60 ms and b-c 80 ms.

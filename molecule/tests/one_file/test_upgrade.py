@@ -7,18 +7,18 @@ import sys
 
 import pytest
 import yaml
-from backed_up import take_restore_point
-from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
-from measured import measured
-from own_servers import SITE, UNCHANGED, Deployer, make_hosts
-from programs import succeeded
-from regions import region_status, until
-from stored import Stored
 
-ZONES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
-REASON = "reason='a test of the upgrade'"
+from tests.support import ROOT
+from tests.support.lab.backed_up import take_restore_point
+from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
+from tests.support.lab.installed_release import REASON, ZONES, Installed
+from tests.support.lab.measured import measured
+from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, make_hosts
+from tests.support.lab.regions import region_status, until
+from tests.support.lab.stored import Stored
+from tests.support.programs import succeeded
 
 
 class Checkout(Deployer):
@@ -81,27 +81,6 @@ class Checkout(Deployer):
     def downgrades(self) -> None:
         self.plays("hosts", "--tags", "docker_engine")
         self.plays("site")
-
-
-class Installed(Deployer):
-    """Deploys release 78c018f the way its users did: installed with pip, with an inventory from `init`."""
-
-    def deploys_the_release(self) -> None:
-        self.install("78c018f")
-        self.init_two_regions()
-        self.run_cli(*SITE)
-
-    def init_two_regions(self, *options: str) -> None:
-        given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
-        given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1"]
-        self.run_cli("init", "mine", *given, *options, "--domain=holdfast.test", "--clients=any", "--backups=operations")
-        self.set_container_variables(app_rate_limits="unlimited")
-        self.set_variables("small", app_replicas=1)
-
-    def downgrades(self) -> None:
-        self.install("78c018f")
-        self.run_cli("hosts", "-i", "mine", "--tags", "docker_engine")
-        self.run_cli(*SITE)
 
 
 @pytest.fixture(params=[Checkout, Installed], ids=["f06a5c5", "78c018f"])

@@ -8,25 +8,23 @@ import json
 import pickle
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 import pytest
 import yaml
-from backed_up import back_up, take_restore_point
-from clients import ROOT, USERS_ENVIRONMENT, kv_client, wait_until_ready
-from conftest import PORTS
 from holdfast_ops.lab.inventory import address_prefix
-from measured import measured
-from own_servers import SERVERS, SITE, make_hosts
-from regions import last_answer, region_status, until
-from stored import Stored
-from test_upgrade import REASON, ZONES, Installed
 
-sys.path.insert(0, str(ROOT / "tests" / "repositories"))
-
-from servers import Sshd
+from tests.support import ROOT
+from tests.support.lab.access import PORTS
+from tests.support.lab.backed_up import back_up, take_restore_point
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
+from tests.support.lab.installed_release import REASON, ZONES, Installed
+from tests.support.lab.measured import measured
+from tests.support.lab.own_servers import SERVERS, SITE, make_hosts
+from tests.support.lab.regions import last_answer, region_status, until
+from tests.support.lab.stored import Stored
+from tests.support.repositories.servers import Sshd
 
 RELEASE = "76714929"
 PLACE = Path(tempfile.gettempdir(), "holdfast-upgrade-proof")

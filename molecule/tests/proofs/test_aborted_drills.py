@@ -12,13 +12,15 @@ import subprocess
 import time
 
 import pytest
-from applications import Application, holdfast_client, lab_dns
-from clients import ROOT, USERS_ENVIRONMENT, kv_client, wait_until_ready
-from measured import hosts_first
-from pager import pager
-from programs import succeeded
-from regions import EVIDENCE, assert_passed, region_status, runbook, until
-from watched import MONITORS, alerts
+
+from tests.support import ROOT
+from tests.support.lab.applications import Application, holdfast_client, lab_dns
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
+from tests.support.lab.measured import hosts_first
+from tests.support.lab.pager import pager
+from tests.support.lab.regions import EVIDENCE, assert_passed, region_status, runbook, until
+from tests.support.lab.watched import MONITORS, alerts
+from tests.support.programs import succeeded
 
 __all__ = ["pager"]  # a fixture
 

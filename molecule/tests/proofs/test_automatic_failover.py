@@ -8,11 +8,13 @@ import time
 from contextlib import contextmanager
 
 import pytest
-import rotations
-from applications import running
-from clients import ROOT, play, wait_until_ready
-from period_report import reported_runs
-from regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to, until
+
+from tests.support import ROOT
+from tests.support.lab import rotations
+from tests.support.lab.applications import running
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.period_report import reported_runs
+from tests.support.lab.regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30

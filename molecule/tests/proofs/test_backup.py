@@ -10,10 +10,12 @@ import time
 import uuid
 
 import pytest
-from backed_up import ACCESS, back_up, nodes, with_nodes, write_and_back_up
-from clients import ROOT, play
-from period_report import reported_runs
-from regions import runbook
+
+from tests.support import ROOT
+from tests.support.lab.backed_up import ACCESS, back_up, nodes, with_nodes, write_and_back_up
+from tests.support.lab.clients import play
+from tests.support.lab.period_report import reported_runs
+from tests.support.lab.regions import runbook
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
 REPOSITORIES = "/srv/holdfast/restic"

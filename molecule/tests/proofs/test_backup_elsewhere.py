@@ -2,16 +2,13 @@
 
 import json
 import re
-import sys
 
 import pytest
-from backed_up import back_up, nodes, with_nodes, write_and_back_up
-from clients import ROOT, play
-from regions import runbook
 
-sys.path.insert(0, str(ROOT / "tests" / "repositories"))
-
-from servers import KINDS, served
+from tests.support.lab.backed_up import back_up, nodes, with_nodes, write_and_back_up
+from tests.support.lab.clients import play
+from tests.support.lab.regions import runbook
+from tests.support.repositories.servers import KINDS, served
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
 METRICS = "/var/lib/prometheus/node-exporter"

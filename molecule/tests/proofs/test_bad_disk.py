@@ -3,11 +3,12 @@
 import uuid
 
 import pytest
-from clients import wait_until_ready
-from faults import DATA, health
-from regions import until
-from rotations import load
-from watched import MONITORS, query
+
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.faults import DATA, health
+from tests.support.lab.regions import until
+from tests.support.lab.rotations import load
+from tests.support.lab.watched import MONITORS, query
 
 HOST, STANDBY, NODE = "lab-b1", "lab-dr1", "db_g2"
 SNAPSHOT = "/var/tmp/db_g2.snapshot"

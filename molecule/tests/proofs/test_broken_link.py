@@ -4,9 +4,9 @@ import contextlib
 import json
 import re
 
-from clients import play, wait_until_ready
-from faults import is_healthy
-from regions import until
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.faults import is_healthy
+from tests.support.lab.regions import until
 
 
 @contextlib.contextmanager

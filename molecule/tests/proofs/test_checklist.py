@@ -5,11 +5,13 @@ import re
 import subprocess
 
 import pytest
-from advisories import install_scanner, write_database
-from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
-from programs import succeeded
-from regions import EVIDENCE, last_answer
-from watched import query
+
+from tests.support import ROOT
+from tests.support.advisories import install_scanner, write_database
+from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
+from tests.support.lab.regions import EVIDENCE, last_answer
+from tests.support.lab.watched import query
+from tests.support.programs import succeeded
 
 #: Substitutions that adapt the checklist's commands to the lab. `holdfast health` may exit with 3, for warnings such as DrillOverdue.
 ON_THE_LAB = {

@@ -1,8 +1,8 @@
 """A changed setting reaches every instance of the service while clients write and read."""
 
-from clients import play
-from rotations import load
-from watched import no_new_alerts
+from tests.support.lab.clients import play
+from tests.support.lab.rotations import load
+from tests.support.lab.watched import no_new_alerts
 
 
 def test_deploy_fails_no_request_and_raises_no_alert(lab):

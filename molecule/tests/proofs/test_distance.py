@@ -10,14 +10,15 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from applications import TIMEOUT_SECONDS, holdfast_client, running
-from clients import wait_until_ready
-from conftest import PORTS
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab.drill import power_on
 from holdfast_cli.progress import Report
 from holdfast_client import OutcomeUnknown
-from regions import assert_passed, runbook, set_delay, until
+
+from tests.support.lab.access import PORTS
+from tests.support.lab.applications import TIMEOUT_SECONDS, holdfast_client, running
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.regions import assert_passed, runbook, set_delay, until
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
 #: Drill options with a low request rate. The drill's default of 100 writes a second, plus 30 from the applications, would

@@ -5,8 +5,10 @@ import subprocess
 from datetime import datetime
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
-from regions import EVIDENCE, region_status
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
+from tests.support.lab.regions import EVIDENCE, region_status
 
 KEYS = 3000
 

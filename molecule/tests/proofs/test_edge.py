@@ -1,8 +1,9 @@
 """Replacing a zone's edge container under load must not fail any request."""
 
 import pytest
-from clients import play
-from rotations import load
+
+from tests.support.lab.clients import play
+from tests.support.lab.rotations import load
 
 CREATED = "docker inspect --format '{{.Created}}' edge"
 ONE_EDGE = ("playbooks/zones.yml", "--tags", "edge", "--limit", "lab-a1")

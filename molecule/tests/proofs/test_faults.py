@@ -3,11 +3,12 @@
 import time
 
 import pytest
-from clients import wait_until_ready
-from faults import FAULTS, apply_fix, is_healthy, wait_for_finding
-from regions import until
-from rotations import load
-from watched import MONITORS, query
+
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.faults import FAULTS, apply_fix, is_healthy, wait_for_finding
+from tests.support.lab.regions import until
+from tests.support.lab.rotations import load
+from tests.support.lab.watched import MONITORS, query
 
 CRITICAL = 'ALERTS{alertstate="firing", severity="critical"}'
 

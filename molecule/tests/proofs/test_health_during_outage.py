@@ -6,8 +6,8 @@ import subprocess
 import threading
 import time
 
-from clients import wait_until_ready
-from regions import region_status, runbook, start_hosts, until
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.regions import region_status, runbook, start_hosts, until
 
 #: The target response time, plus a second for SSH.
 WITHIN_SEC = 5 + 1

@@ -11,11 +11,13 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
-from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
-from conftest import Lab
 from holdfast_client import OutcomeUnknown
-from programs import succeeded
-from regions import start_hosts, switch_to, until, west
+
+from tests.support import ROOT
+from tests.support.lab.access import Lab
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_until_ready
+from tests.support.lab.regions import start_hosts, switch_to, until, west
+from tests.support.programs import succeeded
 
 #: A turn lasts two seconds, or for as long as the file `hold` exists.
 TURN = """

@@ -7,11 +7,13 @@ import subprocess
 import time
 
 import pytest
-from applications import running
-from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
-from faults import ANSIBLE
-from programs import succeeded
-from regions import assert_passed, region_status, runbook, set_delay, until
+
+from tests.support import ROOT
+from tests.support.lab.applications import running
+from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
+from tests.support.lab.faults import ANSIBLE
+from tests.support.lab.regions import assert_passed, region_status, runbook, set_delay, until
+from tests.support.programs import succeeded
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"

@@ -10,10 +10,12 @@ import socket
 import subprocess
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, Client, play, wait_until_ready
-from measured import hosts_first
-from programs import succeeded
-from regions import runbook, until
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
+from tests.support.lab.measured import hosts_first
+from tests.support.lab.regions import runbook, until
+from tests.support.programs import succeeded
 
 FIRST, SECOND, LAST = "lab-a1", "lab-b1", "lab-c1"
 FIREWALL = ("playbooks/hosts.yml", "--tags=firewall")

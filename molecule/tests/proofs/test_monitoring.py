@@ -4,9 +4,11 @@ import json
 import shlex
 
 import pytest
-from clients import ROOT, play, wait_until_ready
-from regions import last_answer
-from watched import MONITORS, alerts, query
+
+from tests.support import ROOT
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import last_answer
+from tests.support.lab.watched import MONITORS, alerts, query
 
 #: Runs on a host: requests each (client certificate, address, port, path), and prints a line with the status and body.
 SCRAPE_SCRIPT = """

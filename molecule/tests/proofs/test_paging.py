@@ -3,12 +3,12 @@
 import re
 import time
 
-from backed_up import back_up
-from clients import play
-from pager import pager
-from programs import succeeded
-from regions import until
-from watched import MONITORS, alerts
+from tests.support.lab.backed_up import back_up
+from tests.support.lab.clients import play
+from tests.support.lab.pager import pager
+from tests.support.lab.regions import until
+from tests.support.lab.watched import MONITORS, alerts
+from tests.support.programs import succeeded
 
 __all__ = ["pager"]  # a fixture
 

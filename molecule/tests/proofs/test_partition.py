@@ -6,9 +6,10 @@ from datetime import datetime
 from itertools import pairwise
 
 import pytest
-from clients import play, wait_until_ready
-from programs import succeeded
-from regions import EVIDENCE, health, measured_drill, region_status, runbook, switch_to, west
+
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import EVIDENCE, health, measured_drill, region_status, runbook, switch_to, west
+from tests.support.programs import succeeded
 
 STATE = "/etc/holdfast/dns_failover/state.json"
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}

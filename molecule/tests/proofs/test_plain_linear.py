@@ -2,7 +2,7 @@
 
 import re
 
-from clients import play
+from tests.support.lab.clients import play
 
 
 def test_site_runs_without_mitogen_and_changes_nothing(lab):

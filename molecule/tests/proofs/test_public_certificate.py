@@ -14,13 +14,15 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from authority import Authority, pem
-from clients import ROOT, play, wait_until_ready
-from local_servers import listens
-from programs import succeeded
-from regions import until
-from rotations import load, runbook
-from watched import query
+
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import until
+from tests.support.lab.rotations import load, runbook
+from tests.support.lab.watched import query
+from tests.support.local_servers import listens
+from tests.support.programs import succeeded
 
 PORT, ADMIN_PORT, NAMES = 14000, 15000, ("cp.holdfast.test", "ap.holdfast.test")
 PLAYBOOKS = (["playbooks/hosts.yml"], ["playbooks/zones.yml", "--tags", "edge"], ["playbooks/names.yml"], ["playbooks/monitoring.yml"])

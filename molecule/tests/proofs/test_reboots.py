@@ -7,10 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from clients import ROOT, wait_until_ready
-from measured import measured
-from programs import succeeded
-from regions import until
+
+from tests.support import ROOT
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import until
+from tests.support.programs import succeeded
 
 HOST, ZONES = "lab-c1", {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
 APT = "DEBIAN_FRONTEND=noninteractive apt-get --yes --no-install-recommends"

@@ -5,10 +5,12 @@ import subprocess
 import uuid
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
-from faults import health
-from regions import region_status, runbook, start_hosts, until
-from rotations import load
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
+from tests.support.lab.faults import health
+from tests.support.lab.regions import region_status, runbook, start_hosts, until
+from tests.support.lab.rotations import load
 
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
 

@@ -6,9 +6,11 @@ import uuid
 
 import pytest
 import yaml
-from clients import ROOT, wait_until_ready
-from measured import measured
-from regions import region_status, runbook
+
+from tests.support import ROOT
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import region_status, runbook
 
 HOST, NODE, OTHER = "lab-b1", "db_g2", "lab-a1"
 

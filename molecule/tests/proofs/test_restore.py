@@ -12,11 +12,12 @@ import uuid
 from collections.abc import Iterator
 
 import pytest
-from backed_up import ACCESS, write_and_back_up
-from clients import play, wait_until_ready
-from regions import EVIDENCE, region_status, runbook, until
-from rotations import killed
-from watched import no_new_alerts
+
+from tests.support.lab.backed_up import ACCESS, write_and_back_up
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import EVIDENCE, region_status, runbook, until
+from tests.support.lab.rotations import killed
+from tests.support.lab.watched import no_new_alerts
 
 NODE = {"host": "lab-a1", "node": "db_g1", "confirm": "db_g1"}
 DATA = "/srv/holdfast/redis"

@@ -9,10 +9,11 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
-from backed_up import back_up, write_and_back_up
-from clients import wait_until_ready
-from regions import region_status, runbook, until
-from rotations import killed
+
+from tests.support.lab.backed_up import back_up, write_and_back_up
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.regions import region_status, runbook, until
+from tests.support.lab.rotations import killed
 
 DATA = "/srv/holdfast/redis"
 EAST = ["lab-a1", "lab-b1", "lab-c1"]

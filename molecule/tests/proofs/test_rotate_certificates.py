@@ -6,9 +6,10 @@ import ssl
 from pathlib import Path
 
 import pytest
-from backed_up import back_up, with_nodes
-from rotations import killed, load, refused, runbook
-from watched import no_new_alerts
+
+from tests.support.lab.backed_up import back_up, with_nodes
+from tests.support.lab.rotations import killed, load, refused, runbook
+from tests.support.lab.watched import no_new_alerts
 
 PORTS = {"lab-a1": [5001, 5002], "lab-b1": [5001, 5002], "lab-c1": [5001, 5002], "lab-dr1": [5001, 5002], "lab-ops1": [5000]}
 NODES = {"lab-a1": [6379], "lab-b1": [6379], "lab-c1": [6379], "lab-dr1": [6379, 6380, 6381]}

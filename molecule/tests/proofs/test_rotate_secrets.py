@@ -4,10 +4,11 @@ import hashlib
 
 import pytest
 import requests
-from clients import vault
 from holdfast_ops import paths
-from rotations import killed, load, refused, runbook
-from watched import no_new_alerts
+
+from tests.support.lab.clients import vault
+from tests.support.lab.rotations import killed, load, refused, runbook
+from tests.support.lab.watched import no_new_alerts
 
 USERS = {user: f"redis_node_{user}_password" for user in ("service", "operator", "replica")}
 

@@ -9,9 +9,10 @@ import time
 from contextlib import ExitStack, contextmanager
 
 import pytest
-from clients import play, wait_until_ready
-from programs import succeeded
-from regions import region_status, runbook, switch_to, until
+
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import region_status, runbook, switch_to, until
+from tests.support.programs import succeeded
 
 #: Inject faults on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"

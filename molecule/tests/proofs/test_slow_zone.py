@@ -3,7 +3,7 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from clients import serving_zone, wait_until_local, wait_until_ready
+from tests.support.lab.clients import serving_zone, wait_until_local, wait_until_ready
 
 HOST, CONTAINERS = "lab-b1", "app_cp_1 app_cp_2 db_g2"
 HANDOVER_SECONDS, FAULT_SECONDS = 15, 60

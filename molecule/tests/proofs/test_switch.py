@@ -12,14 +12,16 @@ from pathlib import Path
 
 import pytest
 import yaml
-from backed_up import take_restore_point, with_nodes
-from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
-from conftest import Lab
 from holdfast_client import Refused
-from measured import measured
-from programs import succeeded
-from regions import until
-from stored import Stored
+
+from tests.support import ROOT
+from tests.support.lab.access import Lab
+from tests.support.lab.backed_up import take_restore_point, with_nodes
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_until_ready
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import until
+from tests.support.lab.stored import Stored
+from tests.support.programs import succeeded
 
 #: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions and tokens.
 RELEASED = "f06a5c5"

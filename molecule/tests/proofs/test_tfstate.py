@@ -10,14 +10,15 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from applications import lab_dns
-from backed_up import back_up, take_restore_point
-from clients import play, wait_until_ready
-from conftest import PORTS, Lab
-from programs import succeeded
-from regions import runbook, start_hosts, switch_to, until
-from tfstate_project import NAME, installed
-from tfstate_steps import Steps
+
+from tests.support.lab.access import PORTS, Lab
+from tests.support.lab.applications import lab_dns
+from tests.support.lab.backed_up import back_up, take_restore_point
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.regions import runbook, start_hosts, switch_to, until
+from tests.support.programs import succeeded
+from tests.support.tfstate_project import NAME, installed
+from tests.support.tfstate_steps import Steps
 
 
 class LabSite:

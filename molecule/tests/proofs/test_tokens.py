@@ -10,12 +10,14 @@ import sys
 import time
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, kv_client
 from holdfast_client import Refused
-from measured import measured
-from programs import succeeded
-from regions import until
-from watched import query
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import until
+from tests.support.lab.watched import query
+from tests.support.programs import succeeded
 
 STANDBY = "lab-dr1"
 

@@ -3,10 +3,10 @@
 import subprocess
 import time
 
-from clients import wait_until_ready
-from measured import measured
-from regions import region_status, runbook
-from rotations import killed
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import region_status, runbook
+from tests.support.lab.rotations import killed
 
 ALL = ("lab-a1", "lab-b1", "lab-c1", "lab-dr1", "lab-ops1")
 

@@ -8,11 +8,13 @@ import shlex
 import subprocess
 
 import yaml
-from backed_up import back_up, with_nodes
-from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
-from regions import runbook, until
-from rotations import load
-from watched import query
+
+from tests.support import ROOT
+from tests.support.lab.backed_up import back_up, with_nodes
+from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
+from tests.support.lab.regions import runbook, until
+from tests.support.lab.rotations import load
+from tests.support.lab.watched import query
 
 BUILDS, LOCK, BEFORE = "lab-ops1", ROOT / ".lab/images.lock.yml", ROOT / ".lab/outdated-images.yml"
 IMAGES = ("app", "edge", "redis_node")

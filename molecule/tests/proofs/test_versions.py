@@ -9,10 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import yaml
-from clients import ROOT, wait_until_ready
-from measured import measured
-from regions import runbook, start_hosts, until
-from rotations import load
+
+from tests.support import ROOT
+from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.measured import measured
+from tests.support.lab.regions import runbook, start_hosts, until
+from tests.support.lab.rotations import load
 
 BUILDS, FIRST = "lab-ops1", "lab-a1"
 #: Dockerfile lines that derive test versions from the running image.

@@ -10,14 +10,15 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from backed_up import nodes, with_nodes
-from clients import play, wait_until_ready
 from cryptography import x509
-from programs import succeeded
-from regions import start_hosts, until
-from rotations import load
-from test_paging import Pager
-from watched import ACCESS, query
+
+from tests.support.lab.backed_up import nodes, with_nodes
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.pager import Pager
+from tests.support.lab.regions import start_hosts, until
+from tests.support.lab.rotations import load
+from tests.support.lab.watched import ACCESS, query
+from tests.support.programs import succeeded
 
 LIFETIME, RENEW_BEFORE = 240, 150
 #: host_networks includes the admin network, so that this machine can read the registry's certificate even after that host reboots.

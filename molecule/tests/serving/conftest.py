@@ -6,8 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from subprocess import CompletedProcess
 
 import pytest
-from clients import play
-from measured import hosts_first
+
+from tests.support.lab.clients import play
+from tests.support.lab.measured import hosts_first
 
 #: Test files that neither disrupt hosts nor measure time, and so may run while site.yml runs again. Tests marked long are excluded.
 SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()

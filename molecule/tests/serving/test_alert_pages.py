@@ -5,7 +5,8 @@ import shlex
 from collections.abc import Iterable
 
 import pytest
-from clients import ROOT
+
+from tests.support import ROOT
 
 #: Values for the placeholders that an alert's labels would fill.
 NAMES = {

@@ -7,8 +7,9 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
-from audit_log import wait_for
-from clients import wait_until_local
+
+from tests.support.lab.audit_log import wait_for
+from tests.support.lab.clients import wait_until_local
 
 FILE = "/var/log/holdfast/audit.jsonl"
 

@@ -6,8 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import requests
-from clients import wait_until_local
-from regions import last_answer
+
+from tests.support.lab.clients import wait_until_local
+from tests.support.lab.regions import last_answer
 
 
 def test_every_zone_is_ready(lab, edge, mode):

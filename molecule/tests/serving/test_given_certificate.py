@@ -4,9 +4,10 @@ import json
 import time
 
 import pytest
-from authority import Authority, Given, pem
-from clients import play, wait_until_ready
-from programs import succeeded
+
+from tests.support.authority import Authority, Given, pem
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.programs import succeeded
 
 NAME = "kv.example.net"
 #: Queries HAProxy's admin socket from the host as root, because the container has no tool for that.

@@ -1,10 +1,12 @@
 """`holdfast health` reports no fault on a healthy lab, and suggests a working fix for each injected one."""
 
 import pytest
-from backed_up import back_up
-from clients import ROOT, play, wait_until_ready
-from faults import FAULTS, apply_fix, is_healthy, wait_for_finding
-from regions import until
+
+from tests.support import ROOT
+from tests.support.lab.backed_up import back_up
+from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.faults import FAULTS, apply_fix, is_healthy, wait_for_finding
+from tests.support.lab.regions import until
 
 
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.short], ids=lambda fault: fault.name)

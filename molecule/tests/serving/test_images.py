@@ -6,7 +6,9 @@ import subprocess
 
 import pytest
 import yaml
-from clients import ROOT, play
+
+from tests.support import ROOT
+from tests.support.lab.clients import play
 
 IMAGES = {"app": "app_cp_1", "redis_node": "db_g1", "edge": "edge"}
 LOCKED = ROOT / ".lab" / "images.lock.yml"

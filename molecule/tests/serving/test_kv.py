@@ -4,8 +4,9 @@ import json
 import uuid
 
 import pytest
-from clients import kv_client
 from holdfast_client import ConditionFailed
+
+from tests.support.lab.clients import kv_client
 
 
 def test_a_new_deployment_is_on_format_2(lab, edge, mode):

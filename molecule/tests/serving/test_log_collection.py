@@ -5,7 +5,8 @@ import socket
 import uuid
 
 import pytest
-from audit_log import wait_for
+
+from tests.support.lab.audit_log import wait_for
 
 SETTINGS = "/etc/holdfast/logs/send/settings.json"
 

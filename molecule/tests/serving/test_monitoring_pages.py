@@ -10,7 +10,8 @@ from urllib.parse import urljoin
 import pytest
 import requests
 import yaml
-from clients import ROOT
+
+from tests.support import ROOT
 
 PAGES = yaml.safe_load((ROOT / "roles/monitoring/files/dashboards.yml").read_text())
 QUERIES = [query for page in PAGES for panel in page["panels"] for query in panel["queries"].values()]

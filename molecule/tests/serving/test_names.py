@@ -9,9 +9,11 @@ import dns.exception
 import dns.message
 import dns.query
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
-from programs import succeeded
-from regions import last_answer
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
+from tests.support.lab.regions import last_answer
+from tests.support.programs import succeeded
 
 DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]

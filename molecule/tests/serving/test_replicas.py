@@ -5,8 +5,9 @@ one.
 """
 
 import pytest
-from clients import play
-from measured import measured
+
+from tests.support.lab.clients import play
+from tests.support.lab.measured import measured
 
 
 @pytest.mark.long

@@ -6,7 +6,9 @@ import sys
 import time
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, play
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, play
 
 
 def yardstick() -> float:

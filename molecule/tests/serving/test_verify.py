@@ -4,7 +4,9 @@ import json
 import subprocess
 
 import pytest
-from clients import ROOT, play, wait_until_ready
+
+from tests.support import ROOT
+from tests.support.lab.clients import play, wait_until_ready
 
 REPORT = ROOT / ".lab" / "evidence" / "verify.json"
 ACCEPTED = {"The kernel records changes of rights and settings"}

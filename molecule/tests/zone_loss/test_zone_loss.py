@@ -6,7 +6,9 @@ import time
 import uuid
 
 import pytest
-from clients import ROOT, USERS_ENVIRONMENT, Client, play, wait_until_ready
+
+from tests.support import ROOT
+from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
 
 OUTAGE_SECONDS = 6
 #: Each client must complete more requests than this while the zone is down.

@@ -11,13 +11,14 @@ import threading
 import urllib.request
 
 import pytest
-from authority import Authority, pem
-from certificate_hosts import PASSPHRASE, Fleet
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from local_servers import free_port, until
-from programs import succeeded, write_program
-from role_rendering import render
+
+from tests.support.authority import Authority, pem
+from tests.support.certificate_hosts import PASSPHRASE, Fleet
+from tests.support.local_servers import free_port, until
+from tests.support.programs import succeeded, write_program
+from tests.support.role_rendering import render
 
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"

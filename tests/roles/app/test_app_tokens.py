@@ -3,16 +3,13 @@
 import hashlib
 import json
 import subprocess
-import sys
 from datetime import UTC, datetime
 
 import pytest
-from loaded_ansible import ROOT
-from role_modules import load
 
-sys.path.append(str(ROOT / "app/tests/integration"))
-
-from cluster import USUAL, Cluster
+from tests.support import ROOT
+from tests.support.role_modules import load
+from tests.support.service.cluster import USUAL, Cluster
 
 CONTENT = json.dumps([{"name": "new", "role": "read", "sha256": hashlib.sha256(b"new").hexdigest()}])
 

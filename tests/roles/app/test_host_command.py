@@ -4,8 +4,9 @@ import os
 import subprocess
 
 import pytest
-from programs import write_program
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.programs import write_program
 
 DOCKER = """#!/bin/sh
 if [ "$1" = ps ]; then cat "$RUNNING"; elif [ "$1" = logs ]; then printf 'one\\ntwo of %s\\n' "$4"; else echo "$@"; fi

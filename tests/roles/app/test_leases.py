@@ -4,8 +4,9 @@ import os
 import subprocess
 
 import pytest
-from programs import write_program
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.programs import write_program
 
 #: A fake `docker`. It prints the image's label, or two lines for a node: its automatic failover setting and its incarnation.
 DOCKER = """#!/bin/sh

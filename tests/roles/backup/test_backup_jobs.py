@@ -15,8 +15,9 @@ from typing import Any
 
 import pytest
 from holdfast.evidence import history
-from programs import write_program
-from role_modules import load_file
+
+from tests.support.programs import write_program
+from tests.support.role_modules import load_file
 
 FILES = Path(__file__).parents[3] / "roles/backup/files"
 COLLECTED = '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z", "line": "1"}'

@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast.region.lease import LEASE_SEC, WAIT_SEC
-from own_host import PATH, OwnHost
-from programs import succeeded
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import PATH, OwnHost
+from tests.support.programs import succeeded
+from tests.support.role_modules import load
 
 BIND = "import socket, sys; socket.create_server((sys.argv[1], 5001), family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
 

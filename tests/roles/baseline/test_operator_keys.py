@@ -5,7 +5,8 @@ from ansible.errors import AnsibleFilterError
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from holdfast_ops.hosts import operator_keys
-from role_modules import load
+
+from tests.support.role_modules import load
 
 authorized = load("baseline", "baseline_authorized_keys")
 ANNA, BEN, PROVIDER = (

@@ -7,10 +7,11 @@ import sys
 
 import pytest
 import yaml
-from own_host import PATH, OwnHost
-from programs import succeeded, write_program
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import PATH, OwnHost
+from tests.support.programs import succeeded, write_program
+from tests.support.role_modules import load
 
 DROP_IN = "ssh/sshd_config.d/10-holdfast.conf"
 CONSOLE_PASSWORD = "root:$6$salt$hash"
@@ -80,8 +81,8 @@ class Server(OwnHost):
         return self.run("ssh", "-F", "config", "-S", "none", "-oBatchMode=yes", "127.0.0.1", "true").returncode == 0
 
     def passes_the_checklist(self):
-        check = "from role_modules import load; print(load('verify', 'verify_host').Host.ssh(None)[0])"
-        done = succeeded(self.run(sys.executable, "-c", check, env=self.env | {"PYTHONPATH": f"{ROOT}/tests/support"}))
+        check = "from tests.support.role_modules import load; print(load('verify', 'verify_host').Host.ssh(None)[0])"
+        done = succeeded(self.run(sys.executable, "-c", check, env=self.env | {"PYTHONPATH": str(ROOT)}))
         return done.stdout == "True\n"
 
     def has_console_password(self):

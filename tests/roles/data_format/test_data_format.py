@@ -9,11 +9,13 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_ops.rollout import data_format
-from loaded_ansible import ROOT, playbook
-from plays import LOCAL
-from programs import write_program
-from redis_tasks import running_node
-from role_modules import copy_common, load
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.plays import LOCAL
+from tests.support.programs import write_program
+from tests.support.redis_tasks import running_node
+from tests.support.role_modules import copy_common, load
 
 EMPTY = {"stored": 1, "deployed": False, "recovering": False}
 OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, "stored": 2}, EMPTY | {"deployed": True, "recovering": True}

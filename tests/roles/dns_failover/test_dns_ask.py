@@ -5,10 +5,11 @@ import venv
 
 import dns.message
 import pytest
-from loaded_ansible import playbook
-from named import Named
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.named import Named
+from tests.support.role_modules import load
 
 RECORDS = 'epoch.ok TXT "west 7"\ncp.ok A 192.0.2.2\ncp.ok A 192.0.2.1\ncp.ok AAAA 2001:db8::1\nap.ok CNAME www\n'
 

@@ -7,8 +7,9 @@ import threading
 from pathlib import Path
 
 import pytest
-from programs import write_program
-from role_modules import load
+
+from tests.support.programs import write_program
+from tests.support.role_modules import load
 
 MODULE = load("dns_failover", "dns_failover_serve")
 

@@ -5,9 +5,10 @@ from types import SimpleNamespace
 
 import dns.message
 import dns.query
-from local_servers import free_port, until
-from role_modules import load_file
-from role_rendering import render
+
+from tests.support.local_servers import free_port, until
+from tests.support.role_modules import load_file
+from tests.support.role_rendering import render
 
 EAST, WEST = "127.0.0.11", "127.0.0.14"
 WATCH = load_file("roles/dns_failover/files/dns-failover-watch")

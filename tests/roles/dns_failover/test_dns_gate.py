@@ -10,7 +10,8 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from role_modules import load_file
+
+from tests.support.role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-gate")
 MODULE = load_file(FILE)

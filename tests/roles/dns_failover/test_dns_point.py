@@ -5,9 +5,10 @@ import re
 import shutil
 
 import pytest
-from loaded_ansible import playbook
-from programs import write_program
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import write_program
 
 ASK = """
 import os

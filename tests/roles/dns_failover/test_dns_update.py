@@ -10,7 +10,8 @@ import dns.query
 import dns.tsig
 import dns.update
 import pytest
-from named import ADDRESSES, EAST, MODULE, MOVER, OTHER, WEST, Named
+
+from tests.support.named import ADDRESSES, EAST, MODULE, MOVER, OTHER, WEST, Named
 
 
 @pytest.fixture

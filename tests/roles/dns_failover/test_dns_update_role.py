@@ -3,9 +3,10 @@
 import shutil
 
 import pytest
-from named import EAST, MOVER, OTHER, WEST, Named
-from plays import run_play
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.named import EAST, MOVER, OTHER, WEST, Named
+from tests.support.plays import run_play
 
 INVENTORY = {
     "dns_failover_provider": "rfc2136",

@@ -7,9 +7,10 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from authority import Authority, pem
 from holdfast_ops.hosts.routes import dns_check_targets
-from role_modules import load_file
+
+from tests.support.authority import Authority, pem
+from tests.support.role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-watch")
 MODULE = load_file(FILE)

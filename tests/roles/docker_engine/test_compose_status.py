@@ -3,7 +3,8 @@
 from types import SimpleNamespace
 
 import pytest
-from role_modules import load
+
+from tests.support.role_modules import load
 
 MODULE = load("_common", "compose_status")
 

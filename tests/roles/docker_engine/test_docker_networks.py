@@ -4,9 +4,10 @@ import ipaddress
 import json
 
 import pytest
-from own_host import OwnHost
-from programs import succeeded
-from role_modules import load
+
+from tests.support.own_host import OwnHost
+from tests.support.programs import succeeded
+from tests.support.role_modules import load
 
 MODULE = load("docker_engine", "docker_engine_networks")
 OURS = {"log-driver": "json-file", "log-opts": {"max-size": "10m", "max-file": "3"}, "live-restore": True, "userland-proxy": False}

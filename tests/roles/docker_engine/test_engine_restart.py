@@ -2,9 +2,9 @@
 
 import os
 
-from loaded_ansible import ROOT
-from plays import run_play
-from programs import succeeded, write_program
+from tests.support import ROOT
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
 
 PLAY = f"""
 - hosts: all

@@ -5,14 +5,15 @@ import subprocess
 import sys
 
 import pytest
-from loaded_ansible import ROOT
-from plays import run_play
-from programs import write_program
-from real_regions import wait_for
+
+from tests.support import ROOT
+from tests.support.plays import run_play
+from tests.support.programs import write_program
+from tests.support.waiting import wait_for
 
 # isort: split
-from cluster import TOKENS, Cluster, free_port
-from pki import authority, certificate
+from tests.support.service.cluster import TOKENS, Cluster, free_port
+from tests.support.service.pki import authority, certificate
 
 HOLDFAST = ["env", f"PYTHONPATH={ROOT}/app/src", sys.executable, "-m", "holdfast"]
 

@@ -13,10 +13,11 @@ import h2.events
 import httpx
 import pytest
 import requests
-from authority import Authority, pem
-from edge_config import VARIABLES, haproxy_config, on_loopback
-from local_servers import free_port, listens, until
-from redis_tasks import ROOT
+
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.edge_config import VARIABLES, haproxy_config, on_loopback
+from tests.support.local_servers import free_port, listens, until
 
 
 class Service(BaseHTTPRequestHandler):

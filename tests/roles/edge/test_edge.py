@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from edge_config import haproxy_config, on_loopback
-from local_servers import free_port, until
-from redis_tasks import ROOT
 
-HAPROXY = ROOT / ".venv/bin/haproxy"
+from tests.support import ROOT
+from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
+from tests.support.local_servers import free_port, until
+
 #: How long HAProxy by default keeps an address after its name stops resolving.
 DNS_HOLD_SECONDS = 30
 

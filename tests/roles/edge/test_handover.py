@@ -8,8 +8,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from role_rendering import ROLES
-from test_edge import HAPROXY
+
+from tests.support.edge_config import HAPROXY
+from tests.support.role_rendering import ROLES
 
 Replay = Callable[[list[str]], dict[str, list[int]]]
 

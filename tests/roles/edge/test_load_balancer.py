@@ -10,10 +10,11 @@ import subprocess
 import threading
 
 import pytest
-from authority import Authority, pem
-from edge_config import haproxy_config, on_loopback
-from local_servers import free_port, until
-from redis_tasks import ROOT
+
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.edge_config import haproxy_config, on_loopback
+from tests.support.local_servers import free_port, until
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
 BALANCER, PEER, CLIENT = "127.0.1.1", "127.0.1.2", "127.0.2.1"

@@ -7,9 +7,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from edge_config import haproxy_config, on_loopback
-from local_servers import certificate, create_ca, free_port, listens, until
-from test_edge import HAPROXY
+from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
+from tests.support.local_servers import certificate, create_ca, free_port, listens, until
 
 
 class Peer(BaseHTTPRequestHandler):

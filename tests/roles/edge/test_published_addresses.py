@@ -8,10 +8,11 @@ import re
 
 import pytest
 import yaml
-from own_host import PATH, OwnHost
-from plays import run_play
-from programs import succeeded, write_program
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import PATH, OwnHost
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
 
 ROLE = ROOT / "roles/edge"
 DOCKER = """#!/bin/sh

@@ -7,7 +7,8 @@ import time
 
 import pytest
 from holdfast.region.auto import read_lock
-from runs import RUNBOOK, Runs
+
+from tests.support.runs import RUNBOOK, Runs
 
 PREFLIGHT = """- name: 2 Preflight
   hosts: one

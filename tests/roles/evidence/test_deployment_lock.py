@@ -6,9 +6,11 @@ import time
 
 import pytest
 import yaml
-from loaded_ansible import ROOT, playbook
-from real_regions import ssh
-from runs import OPERATOR, RUNBOOK, Runs
+
+from tests.support import ROOT
+from tests.support.loaded_ansible import playbook
+from tests.support.real_regions import ssh
+from tests.support.runs import OPERATOR, RUNBOOK, Runs
 
 __all__ = ["ssh"]  # a fixture
 

@@ -8,8 +8,10 @@ import time
 
 import pytest
 from holdfast_ops.runbook import drill_evidence
-from role_modules import load_file
-from runs import ROOT, Runs
+
+from tests.support import ROOT
+from tests.support.role_modules import load_file
+from tests.support.runs import Runs
 
 MODULE = ROOT / "roles/evidence/library/drill_metrics.py"
 METRICS = load_file("roles/evidence/library/drill_metrics.py")

@@ -6,7 +6,8 @@ import signal
 from pathlib import Path
 
 import pytest
-from runs import OPERATOR, RUNBOOK, Runs
+
+from tests.support.runs import OPERATOR, RUNBOOK, Runs
 
 
 @pytest.fixture

@@ -4,9 +4,11 @@ import json
 import subprocess
 
 import pytest
-from own_host import OwnHost
-from programs import succeeded
-from runs import ROOT, Runs
+
+from tests.support import ROOT
+from tests.support.own_host import OwnHost
+from tests.support.programs import succeeded
+from tests.support.runs import Runs
 
 RUNBOOK = """
 - name: 1 Open

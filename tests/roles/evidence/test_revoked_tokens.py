@@ -5,10 +5,11 @@ import re
 import shutil
 
 import pytest
-from git_clones import commit, git
-from loaded_ansible import playbook
-from programs import succeeded
-from runs import REASON, RUNBOOK, Runs
+
+from tests.support.git_clones import commit, git
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded
+from tests.support.runs import REASON, RUNBOOK, Runs
 
 SITE = "[{hosts: 'one:two', tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}]"
 VAULT = "prod/group_vars/all/vault.yml"

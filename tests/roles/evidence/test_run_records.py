@@ -7,8 +7,9 @@ import sys
 from holdfast.agent import record
 from holdfast.region.lease import AGENT, CLAIMED, Record
 from holdfast_ops.runbook.record import new as new_record
-from programs import succeeded
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.programs import succeeded
 
 
 def exchange(directory, known, files):

@@ -5,8 +5,10 @@ import subprocess
 import time
 
 import pytest
-from role_modules import load_file
-from runs import OPERATOR, ROOT
+
+from tests.support import ROOT
+from tests.support.role_modules import load_file
+from tests.support.runs import OPERATOR
 
 
 def lock_module():

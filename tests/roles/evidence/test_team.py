@@ -6,9 +6,10 @@ A run from a stale clone is refused or gets a warning, and both operators receiv
 import json
 
 import pytest
-from git_clones import clone, commit, git
-from loaded_ansible import playbook
-from runs import REASON, RUNBOOK, Runs
+
+from tests.support.git_clones import clone, commit, git
+from tests.support.loaded_ansible import playbook
+from tests.support.runs import REASON, RUNBOOK, Runs
 
 DEPLOY = "- {hosts: 'one:two', gather_facts: false, tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}\n"
 

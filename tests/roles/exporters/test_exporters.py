@@ -12,9 +12,11 @@ from typing import Any
 
 import pytest
 import yaml
-from local_servers import Page, certificate, create_ca, free_port, http_server, listens, until
-from plays import run_play
-from redis_tasks import ROOT, node
+
+from tests.support import ROOT
+from tests.support.local_servers import Page, certificate, create_ca, free_port, http_server, listens, until
+from tests.support.plays import run_play
+from tests.support.redis_tasks import node
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/exporters"

@@ -4,9 +4,10 @@ import json
 import subprocess
 
 import pytest
-from own_host import OwnHost
-from programs import succeeded, write_program
-from role_rendering import render
+
+from tests.support.own_host import OwnHost
+from tests.support.programs import succeeded, write_program
+from tests.support.role_rendering import render
 
 VARIABLES = {
     "firewall_ssh_port": 22,

@@ -3,7 +3,8 @@
 import json
 
 import pytest
-from plays import run
+
+from tests.support.plays import run
 
 
 @pytest.fixture(scope="module", params=["plain", "tests", "benchmarks/x.egg-info", ".pytest_cache"])

@@ -11,11 +11,13 @@ import urllib.request
 import pytest
 import yaml
 from holdfast_ops.rollout import image_updates
-from local_servers import certificate, create_ca, free_port, listens, until
-from plays import run_play
-from programs import succeeded, write_program
-from role_modules import ROOT, load
-from role_rendering import render
+
+from tests.support import ROOT
+from tests.support.local_servers import certificate, create_ca, free_port, listens, until
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
+from tests.support.role_modules import load
+from tests.support.role_rendering import render
 
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
 LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}

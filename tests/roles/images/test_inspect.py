@@ -4,9 +4,9 @@ import contextlib
 import os
 import shutil
 
-from own_host import OwnHost
-from programs import succeeded
-from runs import ROOT
+from tests.support import ROOT
+from tests.support.own_host import OwnHost
+from tests.support.programs import succeeded
 
 INSTALLED = ["advisory", "point", "both", "current", "held", "held-advisory"]
 NEEDS_MORE = "2\nDepends: other"

@@ -7,8 +7,9 @@ import time
 from pathlib import Path
 
 import pytest
-from loaded_ansible import playbook
-from programs import write_program
+
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import write_program
 
 DOCKER = """#!/usr/bin/python3
 import json, pathlib, sys

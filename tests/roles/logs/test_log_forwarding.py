@@ -6,10 +6,11 @@ import signal
 import pytest
 from holdfast_cli.dev.programs import prepare_syslog_ng
 from holdfast_cli.progress import Report
-from local_servers import listens
-from plays import run_play
-from role_modules import load_file
-from test_log_collection import Recorder, chain, processes, rsyslogd, wait_for  # noqa: F401 - fixtures
+
+from tests.roles.logs.log_chain import Recorder, rsyslogd, wait_for
+from tests.support.local_servers import listens
+from tests.support.plays import run_play
+from tests.support.role_modules import load_file
 
 RECEIVER = r"""
 global(defaultNetstreamDriverCAFile="{tls}/ca.pem" defaultNetstreamDriverCertFile="{tls}/tls.crt"
@@ -68,7 +69,7 @@ class Forwarding:
 
 
 @pytest.fixture
-def forwarding(chain) -> Forwarding:  # noqa: F811
+def forwarding(chain) -> Forwarding:
     return Forwarding(chain)
 
 

@@ -6,9 +6,11 @@ from datetime import UTC, datetime
 
 import pytest
 import yaml
-from programs import succeeded
-from role_modules import ROOT, load_file
-from role_rendering import render
+
+from tests.support import ROOT
+from tests.support.programs import succeeded
+from tests.support.role_modules import load_file
+from tests.support.role_rendering import render
 
 ROLE = ROOT / "roles/logs"
 GIB = 1 << 30
@@ -21,7 +23,7 @@ def sparse(path, size):
     os.truncate(path, size)
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")
+@pytest.mark.root  # logrotate creates root's files
 @pytest.mark.parametrize(("file_bytes", "kept"), [(GIB, 4), (GIB // 2, 7)])
 def test_logrotate_deletes_the_oldest_files_over_the_limit(tmp_path, file_bytes, kept):
     text = render("logs", "logrotate")
@@ -62,7 +64,7 @@ def test_a_flood_from_one_host_displaces_only_its_own_collected_logs(tmp_path, m
     assert not (tmp_path / f"a1/{today}.jsonl").exists(), "an oversized file must be rotated before the day ends"
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")
+@pytest.mark.root  # logrotate creates root's files
 def test_the_forwarding_queue_is_bounded(tmp_path):
     text = render("logs", "logrotate", logs_forward_host="localhost")
     (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))

@@ -4,9 +4,10 @@ import re
 
 import pytest
 import yaml
-from alert_sink import Sink
-from monitor_host import Alertmanager, Monitor, install, render
-from role_modules import load
+
+from tests.support.alert_sink import Sink
+from tests.support.monitor_host import Alertmanager, Monitor, install, render
+from tests.support.role_modules import load
 
 daemon = load("monitoring", "monitoring_daemon")
 tester = load("monitoring", "monitoring_test_alert")

@@ -7,11 +7,12 @@ from pathlib import Path
 
 import requests
 import yaml
-from authority import Authority, pem
-from loaded_ansible import ROOT
-from local_servers import free_port, listens, until
-from monitoring_files import DEBIAN, render_config
-from role_rendering import render
+
+from tests.support import ROOT
+from tests.support.authority import Authority, pem
+from tests.support.local_servers import free_port, listens, until
+from tests.support.monitoring_files import DEBIAN, render_config
+from tests.support.role_rendering import render
 
 
 def write_certificate(path: Path, name: str, days: int) -> float:

@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 import requests
 import yaml
-from local_servers import free_port, until
-from plays import play
-from redis_tasks import ROOT
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port, until
+from tests.support.plays import play
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/monitoring"

@@ -5,10 +5,12 @@ import socket
 
 import pytest
 import yaml
-from host_variables import resolve
-from local_servers import free_port
-from monitor_host import ROLE, ROOT, Alertmanager, install
-from role_modules import load
+
+from tests.support import ROOT
+from tests.support.host_variables import resolve
+from tests.support.local_servers import free_port
+from tests.support.monitor_host import ROLE, Alertmanager, install
+from tests.support.role_modules import load
 
 daemon = load("monitoring", "monitoring_daemon")
 CONFIG = "{route: {receiver: NAME}, receivers: [{name: NAME}]}"

@@ -9,9 +9,11 @@ import subprocess
 import sys
 
 import pytest
-from monitor_host import LOCAL, ROOT
-from own_host import PATH, OwnHost
-from programs import succeeded, write_program
+
+from tests.support import ROOT
+from tests.support.monitor_host import LOCAL
+from tests.support.own_host import PATH, OwnHost
+from tests.support.programs import succeeded, write_program
 
 pytestmark = pytest.mark.long
 SECRET = "T0-s3cr3t-b9"
@@ -47,7 +49,7 @@ $new -subj /CN=ca -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca.p
 $new -subj /CN=m1 -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -CA ca.pem -CAkey ca.key \
   -keyout tls.key -out tls.crt
 """
-SINK = "from alert_sink import Sink; import sys; print(Sink().url, flush=True); sys.stdin.read()"
+SINK = "from tests.support.alert_sink import Sink; import sys; print(Sink().url, flush=True); sys.stdin.read()"
 UNITS = ("prometheus-blackbox-exporter", "prometheus-alertmanager", "prometheus")
 PLAY = """
 - hosts: monitors
@@ -73,7 +75,7 @@ class Host(OwnHost):
             succeeded(self.run("sh", "-ec", command))
         (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
         (place / "role.yml").write_text(PLAY)
-        self.sink = self.start(sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": f"{ROOT}/tests/support", "PATH": PATH})
+        self.sink = self.start(sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": str(ROOT), "PATH": PATH})
         self.url = self.sink.stdout.readline().strip()
 
     def close(self):

@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 import yaml
-from monitoring_files import render_config, run_tool
-from programs import succeeded
-from redis_tasks import ROOT
+
+from tests.support import ROOT
+from tests.support.monitoring_files import render_config, run_tool
+from tests.support.programs import succeeded
 
 
 @pytest.fixture(scope="module")

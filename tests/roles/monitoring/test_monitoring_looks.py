@@ -9,9 +9,10 @@ from contextlib import contextmanager
 
 import pytest
 import yaml
-from local_servers import free_port, http_server, until
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port, http_server, until
+from tests.support.role_modules import load
 
 alerts = load("monitoring", "monitoring_alerts")
 checks = load("monitoring", "monitoring_looks")

@@ -2,9 +2,10 @@
 
 import pytest
 from holdfast_ops import receivers as check
-from monitor_host import LOCAL, REQUIRED, ROLE, install
-from plays import run_play
-from role_modules import load
+
+from tests.support.monitor_host import LOCAL, REQUIRED, ROLE, install
+from tests.support.plays import run_play
+from tests.support.role_modules import load
 
 amtool = load("monitoring", "monitoring_amtool")
 SECRET = "T0-s3cr3t-b9"

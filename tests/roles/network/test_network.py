@@ -3,8 +3,9 @@
 import pytest
 from holdfast_ops.hosts import network
 from holdfast_ops.inventory import decisions
-from local_servers import free_port
-from plays import run_play
+
+from tests.support.local_servers import free_port
+from tests.support.plays import run_play
 
 OPENINGS = [
     {"name": "redis_node", "ports": [6379], "from": ["10.0.0.0/30", "192.0.2.4", "containers"]},

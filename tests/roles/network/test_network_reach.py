@@ -7,9 +7,10 @@ import sys
 import threading
 
 import pytest
-from own_host import OwnHost
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import OwnHost
+from tests.support.role_modules import load
 
 MODULE = load("network", "network_reach")
 PROBE = f"""

@@ -6,10 +6,11 @@ import subprocess
 
 import pytest
 from holdfast_ops.hosts import network
-from own_network import own_network
-from plays import LOCAL
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_network import own_network
+from tests.support.plays import LOCAL
+from tests.support.role_modules import load
 
 packets = load("network", "network_packets", "module_utils")
 PEER, OPEN, CLOSED = "127.0.0.2", 5001, 5002

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
-from plays import run_play
+
+from tests.support.plays import run_play
 
 PASSPHRASE = "a passphrase for one test"
 

@@ -11,13 +11,14 @@ import urllib.request
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from authority import Authority, pem
-from certificate_hosts import DAY, PASSPHRASE, Fleet
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from holdfast_ops.pki import signing
-from local_servers import until
+
+from tests.support.authority import Authority, pem
+from tests.support.certificate_hosts import DAY, PASSPHRASE, Fleet
+from tests.support.local_servers import until
 
 SERVICES = [{"name": name, "owner": 0} for name in ("edge", "redis_node")]
 

@@ -1,7 +1,7 @@
 """The replication backlog gets memory in addition to the data limit. Uses the role's settings on a real Redis."""
 
-from redis_tasks import port_of, running_node
-from role_rendering import render
+from tests.support.redis_tasks import port_of, running_node
+from tests.support.role_rendering import render
 
 DATA, BACKLOG = 16_000_000, 24_000_000
 VALUE = "x" * 1_000_000

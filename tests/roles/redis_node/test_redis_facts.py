@@ -5,9 +5,11 @@ import subprocess
 
 import pytest
 from holdfast_ops import redis_nodes
-from programs import succeeded, write_program
-from redis_tasks import ROOT, port_of, run, running_node
-from role_modules import load
+
+from tests.support import ROOT
+from tests.support.programs import succeeded, write_program
+from tests.support.redis_tasks import port_of, run, running_node
+from tests.support.role_modules import load
 
 MODULE = load("_common", "redis_node_facts")
 GUARD = "hset holdfast:guard region_epoch 12 region west state"

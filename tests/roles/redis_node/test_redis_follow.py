@@ -6,7 +6,8 @@ import time
 from pathlib import Path
 
 import pytest
-from redis_tasks import node, port_of, run, running_node, task
+
+from tests.support.redis_tasks import node, port_of, run, running_node, task
 
 KEYS = 20_000
 #: Delay per key in an AOF rewrite. It makes the rewrite take seconds, as with a million keys.

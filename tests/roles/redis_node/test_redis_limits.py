@@ -3,8 +3,10 @@
 import re
 
 import yaml
-from programs import succeeded
-from redis_tasks import ROOT, port_of, run, running_node
+
+from tests.support import ROOT
+from tests.support.programs import succeeded
+from tests.support.redis_tasks import port_of, run, running_node
 
 #: Role redis_node's variables, apart from the nodes.
 VARIABLES = {

@@ -5,8 +5,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-import redis_tasks
-from plays import run_play
+
+from tests.support import redis_tasks
+from tests.support.plays import run_play
 
 PASSWORDS = {
     "plain": "9f86d081884c7d659a2feaa0c55ad015",

@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 import redis
-from local_servers import until
-from redis_tasks import port_of, run, running_node, task
+
+from tests.support.local_servers import until
+from tests.support.redis_tasks import port_of, run, running_node, task
 
 KEYS = 300
 PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the old primaries")

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 import redis
-from redis_tasks import ROOT
+
+from tests.support import ROOT
 
 GUARD = ROOT / "roles/redis_node/files/image/redis-node"
 KEYS = {f"key{number}": str(number) * 50 for number in range(20)}

@@ -11,10 +11,11 @@ from pathlib import Path
 import pytest
 import redis
 import yaml
-from loaded_ansible import ROOT
-from local_servers import free_port, listens, until
-from programs import write_program
-from role_rendering import JINJA, render
+
+from tests.support import ROOT
+from tests.support.local_servers import free_port, listens, until
+from tests.support.programs import write_program
+from tests.support.role_rendering import JINJA, render
 
 OLD, NEW = "old-" * 8, "new-" * 8
 OTHER = {"redis_node_operator_password": "o" * 32, "redis_node_replica_password": "r" * 32}

@@ -8,13 +8,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
-import redis_tasks
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
-from plays import run_play
-from programs import write_program
-from role_modules import load_file
-from runs import ROOT
+
+from tests.support import ROOT, redis_tasks
+from tests.support.plays import run_play
+from tests.support.programs import write_program
+from tests.support.role_modules import load_file
 
 MODULE = load_file("roles/redis_node/library/redis_node_voters.py")
 NODES = ("db_g1", "db_g2", "db_g3")

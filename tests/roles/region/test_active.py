@@ -1,9 +1,10 @@
 """The entry point `active` accepts exactly one region with a quorum. The regions' status is given."""
 
 import pytest
-from plays import run
-from role_sources import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run
+from tests.support.role_sources import load
 
 
 def host(region, voters):

@@ -5,9 +5,10 @@ import re
 import shutil
 
 import pytest
-from loaded_ansible import ROOT
-from programs import write_program
-from runs import Runs
+
+from tests.support import ROOT
+from tests.support.programs import write_program
+from tests.support.runs import Runs
 
 EXPORT = [{"class": "safe"}, *[{"class": "safe", "drill": True}] * 6, {"class": "conflict"}, {"found": {"cp": {"safe": 1, "conflict": 1}}}]
 REPLAYED = {"replayed": 4, "already": 1, "changed": 2, "changed_keys": ["a\u202e", "{{ b }}"], "left": {"conflict": 1}}

@@ -4,10 +4,11 @@ import json
 import shutil
 
 import pytest
-from plays import run
-from programs import write_program
-from role_modules import copy_common
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run
+from tests.support.programs import write_program
+from tests.support.role_modules import copy_common
 
 #: A fake `docker` that logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
 DOCKER = """#!/usr/bin/env python3

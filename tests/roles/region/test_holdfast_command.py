@@ -1,8 +1,9 @@
 """The holdfast_command module finds a container that can run holdfast. A script stands in for Docker."""
 
 import pytest
-from programs import write_program
-from role_modules import load
+
+from tests.support.programs import write_program
+from tests.support.role_modules import load
 
 module = load("_common", "holdfast_command")
 GONE = "echo Error response from daemon: container is not running >&2; exit 1"

@@ -6,8 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from plays import run_play
-from programs import write_program
+
+from tests.support.plays import run_play
+from tests.support.programs import write_program
 
 IDENTICAL = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
 MISSED = {"healable": 2, "unread": {}, "text": "2 keys of 7 are not alike:\nNext: holdfast compare --heal\n"}

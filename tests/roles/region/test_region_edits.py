@@ -6,11 +6,12 @@ import subprocess
 
 import pytest
 from holdfast_ops.region import edits as edits_filters
-from plays import run_play
-from programs import write_program
-from redis_tasks import node, port_of
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run_play
+from tests.support.programs import write_program
+from tests.support.redis_tasks import node, port_of
+from tests.support.role_modules import load
 
 #: A fake `docker` that reports each host's running nodes and its service settings.
 DOCKER = """#!/bin/sh

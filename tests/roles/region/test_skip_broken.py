@@ -4,8 +4,9 @@ import os
 import socket
 
 import pytest
-from plays import run_play
-from programs import write_program
+
+from tests.support.plays import run_play
+from tests.support.programs import write_program
 
 SERVING = "echo edge app_cp_2 app_ap_1"
 

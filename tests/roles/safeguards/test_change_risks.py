@@ -3,7 +3,8 @@
 import pytest
 from holdfast_ops.changes import firewall, memory, risks, service
 from holdfast_ops.rollout.checks import zones_first
-from role_rendering import render
+
+from tests.support.role_rendering import render
 
 MIB, GIB = 1 << 20, 1 << 30
 APPLICATION, STANDBY = "198.51.100.7", "192.0.2.21"

@@ -9,10 +9,11 @@ import dns.rcode
 import dns.rrset
 import pytest
 from holdfast_ops.hosts.remaining import upkeep_remaining
-from local_servers import free_port, http_server
-from plays import run_play
-from programs import write_program
-from role_modules import load
+
+from tests.support.local_servers import free_port, http_server
+from tests.support.plays import run_play
+from tests.support.programs import write_program
+from tests.support.role_modules import load
 
 PROBE = load("upkeep", "upkeep_probe")
 EAST, ONE_HOST, THREE_HOSTS = ("a1", "b1", "c1"), ("d1",) * 3, ("d1", "e1", "f1")

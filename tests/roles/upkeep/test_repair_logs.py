@@ -1,7 +1,8 @@
 """Logs as a power cut leaves them. The proof group `reboots` reads repaired logs with Docker."""
 
 import pytest
-from role_modules import load_file
+
+from tests.support.role_modules import load_file
 
 BEFORE, AFTER, NEXT = (b'{"log":"%s"}\n' % word for word in (b"before", b"after", b"next"))
 NULS = bytes(5000)

@@ -6,9 +6,10 @@ import subprocess
 
 import pytest
 from holdfast_ops.hosts import replacement
-from own_host import PATH, OwnHost
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import PATH, OwnHost
+from tests.support.role_modules import load
 
 INSPECT = load("upkeep", "upkeep_look")
 NAMES = ("a1", "b1", "c1")

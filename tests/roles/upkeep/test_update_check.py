@@ -4,8 +4,10 @@ import os
 from types import SimpleNamespace
 
 import pytest
-from programs import write_program
-from role_modules import ROOT, load_file
+
+from tests.support import ROOT
+from tests.support.programs import write_program
+from tests.support.role_modules import load_file
 
 DAY, START = 86400, 1_800_000_000
 APP, NEW_APP = (f"192.0.2.15:5000/holdfast/app@sha256:{digest}" for digest in ("aa", "bb"))

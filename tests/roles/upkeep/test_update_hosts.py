@@ -7,10 +7,11 @@ import sys
 import pytest
 import yaml
 from holdfast_ops.hosts.updates import upkeep_chosen
-from local_servers import http_server
-from plays import run_play
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.local_servers import http_server
+from tests.support.plays import run_play
+from tests.support.role_modules import load
 
 REBOOT = load("upkeep", "upkeep_reboot", "module_utils")
 

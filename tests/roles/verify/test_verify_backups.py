@@ -4,7 +4,8 @@ import os
 from pathlib import Path
 
 import pytest
-from role_modules import load_file
+
+from tests.support.role_modules import load_file
 
 NOW = 1_800_000_000.0
 

@@ -10,11 +10,12 @@ import pytest
 import yaml
 from holdfast_cli.deploy import init
 from holdfast_ops import checklist
-from host_variables import add_vault
-from init_arguments import ZONES, arguments
-from loaded_ansible import playbook
-from role_modules import load
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.init_arguments import ZONES, arguments
+from tests.support.loaded_ansible import playbook
+from tests.support.role_modules import load
 
 HOST = load("verify", "verify_host")
 DOCKERFILES = {

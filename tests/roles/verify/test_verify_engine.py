@@ -3,7 +3,7 @@
 import shutil
 import subprocess
 
-from role_modules import load
+from tests.support.role_modules import load
 
 MODULE = load("verify", "verify_host")
 

@@ -6,8 +6,9 @@ import threading
 import warnings
 
 import pytest
-from authority import Authority, pem
-from role_modules import load_file
+
+from tests.support.authority import Authority, pem
+from tests.support.role_modules import load_file
 
 NAME = "edge.example.net"
 

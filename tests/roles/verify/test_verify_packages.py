@@ -3,11 +3,12 @@
 import os
 
 import pytest
-from advisories import install_scanner, write_database
 from holdfast_ops import checklist
-from plays import run_play
-from programs import succeeded, write_program
-from role_modules import load
+
+from tests.support.advisories import install_scanner, write_database
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
+from tests.support.role_modules import load
 
 LISTING = "".join(f"/lib/site-packages/{name}.dist-info\n" for name in ("Flask-3.1.0", "prometheus_client-0.21.0", "holdfast-0.2.0"))
 CANARY = {"pyyaml": "5.2"}

@@ -5,8 +5,9 @@ import shutil
 
 import pytest
 from holdfast_ops import checklist
-from plays import run_play
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run_play
 
 ITEM = "Runbooks for common incidents are there"
 FIRE, FLOOD = "| it burns | `fire.yml`: puts it out |\n", "| it rains, or drips | `flood.yml` |\n"

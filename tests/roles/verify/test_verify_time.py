@@ -4,8 +4,9 @@ import json
 import sys
 
 import pytest
-from own_host import OwnHost
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.own_host import OwnHost
 
 CHECK = f"""
 import json, sys

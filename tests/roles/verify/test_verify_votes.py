@@ -1,7 +1,8 @@
 """The checklist requires every node to be a voting member. The witness runs the same image, but is exempt."""
 
 import pytest
-from role_modules import load
+
+from tests.support.role_modules import load
 
 MODULE = load("verify", "verify_host")
 

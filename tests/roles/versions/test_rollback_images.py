@@ -5,9 +5,10 @@ import subprocess
 
 import pytest
 import yaml
-from plays import run_play
-from programs import succeeded, write_program
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run_play
+from tests.support.programs import succeeded, write_program
 
 
 def image(name, digit):

@@ -6,9 +6,10 @@ import subprocess
 import pytest
 import yaml
 from holdfast_ops.rollout import app_version, versions
-from plays import run_play
-from role_rendering import JINJA
-from runs import ROOT
+
+from tests.support import ROOT
+from tests.support.plays import run_play
+from tests.support.role_rendering import JINJA
 
 HOST_VARIABLES = {
     "app_region": "east",

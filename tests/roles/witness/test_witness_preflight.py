@@ -3,9 +3,10 @@
 import json
 import re
 
-from host_variables import add_vault
-from loaded_ansible import ROOT, playbook
-from programs import succeeded
+from tests.support import ROOT
+from tests.support.host_variables import add_vault
+from tests.support.loaded_ansible import playbook
+from tests.support.programs import succeeded
 
 PLAY = """
 - hosts: operations

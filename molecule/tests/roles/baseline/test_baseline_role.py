@@ -4,7 +4,8 @@ import shlex
 import subprocess
 
 import pytest
-from programs import succeeded
+
+from tests.support.programs import succeeded
 
 
 @pytest.fixture

@@ -3,7 +3,8 @@
 import json
 
 import pytest
-from programs import succeeded
+
+from tests.support.programs import succeeded
 
 
 @pytest.fixture(scope="module")

@@ -7,10 +7,11 @@ from http.client import HTTPSConnection
 
 import pytest
 import requests
-from authority import Given, pem
-from ports import connects
-from programs import succeeded
-from regions import last_answer
+
+from tests.support.authority import Given, pem
+from tests.support.lab.ports import connects
+from tests.support.lab.regions import last_answer
+from tests.support.programs import succeeded
 
 PORTS = {"cp": 5001, "ap": 5002}
 NAME = "kv.example.net"

@@ -4,9 +4,10 @@ import socket
 import subprocess
 
 import pytest
-from ports import connects, connects_from
-from programs import succeeded
-from regions import last_answer
+
+from tests.support.lab.ports import connects, connects_from
+from tests.support.lab.regions import last_answer
+from tests.support.programs import succeeded
 
 #: prepare.yml publishes these ports, and molecule.yml opens all but CLOSED.
 PUBLIC, PRIVATE, CLOSED, LOOPBACK = 5001, 6379, 8000, 5002

@@ -1,8 +1,9 @@
 """Role pki: the services' keys and certificates, their rotation, and the check for a different CA."""
 
 import pytest
-from authority import Authority, pem
-from programs import succeeded
+
+from tests.support.authority import Authority, pem
+from tests.support.programs import succeeded
 
 TLS = "/etc/holdfast/tls"
 OWNERS = {"app": 10001, "edge": 10003}

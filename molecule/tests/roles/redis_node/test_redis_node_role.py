@@ -6,7 +6,8 @@ import ssl
 import uuid
 
 import pytest
-from regions import last_answer
+
+from tests.support.lab.regions import last_answer
 
 CLI = "docker exec db_g1 redis-cli"
 SETTINGS = {

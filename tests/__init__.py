@@ -1,0 +1,1 @@
+"""Tests that need no lab, and the support package of all three test trees."""

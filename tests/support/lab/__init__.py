@@ -1,0 +1,1 @@
+"""Helpers for the tests on the lab, in molecule/tests."""

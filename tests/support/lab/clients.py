@@ -1,0 +1,123 @@
+"""Shared test helpers: running playbooks, generating load through an edge, and waiting for the zones to be ready."""
+
+import json
+import os
+import subprocess
+import threading
+import time
+import uuid
+from pathlib import Path
+
+import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
+from holdfast_client import Client as KvClient
+from holdfast_ops import paths
+from holdfast_ops.lab.inventory import VAULT
+
+from tests.support import ROOT
+
+# The environment without Molecule's Ansible settings, so that the commands under test run as they would for a user.
+USERS_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))}
+
+
+def play(
+    playbook: str | Path,
+    *arguments: str,
+    variables: dict[str, object] | None = None,
+    inventory: str | Path = "inventories/lab",
+    **environment: str,
+) -> subprocess.CompletedProcess[str]:
+    """Run a playbook on the lab, as a user would."""
+    given = ["-e", json.dumps(variables)] if variables else []
+    command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", inventory, *arguments, *given]
+    return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+
+
+def vault() -> dict:
+    """Decrypt the lab's vault, and return its current secrets."""
+    return yaml.safe_load(VaultLib([("default", VaultSecret(paths.VAULT_PASSWORD.read_bytes()))]).decrypt(VAULT.read_bytes()))
+
+
+def kv_client(lab, url: str, token: str = "") -> KvClient:
+    return KvClient(url, token or lab.token("write"), lab.ca_file)
+
+
+def wait_until_ready(lab) -> None:
+    end = time.monotonic() + 120
+    for edge in lab.edges:
+        for mode in ("cp", "ap"):
+            while True:
+                try:
+                    response = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
+                    # An unready zone's edge forwards /health to another zone, so check which zone responded.
+                    if response.status_code == 200 and response.json()["zone"] == edge["zone"]:
+                        break
+                except OSError:
+                    pass
+                assert time.monotonic() < end, f"zone {edge['zone']} did not become ready in mode {mode}"
+                time.sleep(0.5)
+
+
+def serving_zone(response) -> str:
+    """The zone whose instance answered a request that had no cookie."""
+    return response.cookies.get("HOLDFAST_REPLICA", "").rsplit("-", 2)[0]
+
+
+def wait_until_local(lab, edge, mode) -> None:
+    """Wait until the edge's own zone serves its requests. On a busy machine, it may have handed them over."""
+    end = time.monotonic() + 180
+    while serving_zone(lab.client().get(f"{edge[mode]}/read/nothing", timeout=20)) != edge["zone"]:
+        assert time.monotonic() < end, f"zone {edge['zone']} still hands its {mode} requests over"
+        time.sleep(0.5)
+
+
+class Client(threading.Thread):
+    """Writes a key and reads it back through one edge, ten times a second, until `stopping` is set."""
+
+    def __init__(self, lab, edge, mode) -> None:
+        super().__init__(daemon=True)
+        self.lab, self.edge, self.mode = lab, edge, mode
+        self.stopping = threading.Event()
+        self.done, self.failed, self.slowest = 0, [], 0.0
+
+    def run(self) -> None:
+        client = self.lab.client()
+        while not self.stopping.wait(0.1):
+            key, value = f"loss-{uuid.uuid4()}", str(self.done)
+            started = time.monotonic()
+            try:
+                written = client.post(f"{self.edge[self.mode]}/write/{key}", data=value, timeout=10)
+                session = {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
+                read = client.get(f"{self.edge[self.mode]}/read/{key}", headers=session, timeout=10)
+                if written.status_code != 200 or read.status_code != 200 or read.json()["value"] != value:
+                    self.failed.append(f"{written.status_code} {written.text} / {read.status_code} {read.text}")
+            except OSError as error:
+                self.failed.append(repr(error))
+            self.slowest = max(self.slowest, time.monotonic() - started)
+            self.done += 1
+
+
+class Disks:
+    """Detects disk stalls. All of the lab's nodes share one disk, so a stall can fail requests regardless of the network.
+
+    Uses Redis's latency monitor, which records every fsync that takes longer than LONGEST_MS.
+    """
+
+    LONGEST_MS = 250
+
+    def __init__(self, lab) -> None:
+        self.lab = lab
+
+    def _redis_cli(self, name: str, command: str) -> str:
+        node = "$(docker ps --format '{{.Names}}' --filter name=^db_g)"
+        return self.lab.host(name).check_output(f"docker exec {node} redis-cli {command}")
+
+    def watch(self) -> None:
+        for name in self.lab.serving:
+            self._redis_cli(name, f"config set latency-monitor-threshold {self.LONGEST_MS}")
+            self._redis_cli(name, "latency reset")
+
+    def stalls(self) -> dict[str, str]:
+        """Host -> the disk latency events that its node has recorded since `watch`."""
+        events = {name: self._redis_cli(name, "latency latest") for name in self.lab.serving}
+        return {name: text for name, text in events.items() if "aof" in text or "fsync" in text}

@@ -1,0 +1,1 @@
+"""Backup repositories, their servers, and hosts that upload to them."""

@@ -1,0 +1,1 @@
+"""Real nodes and service processes on loopback, and checkers for what clients see."""
