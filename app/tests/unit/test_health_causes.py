@@ -63,6 +63,7 @@ def test_all_links_of_a_host_are_one_problem_as_severe_as_its_consequences(resul
     assert (causes(report), report.exit_code) == (["LinkBroken"], 4)
     assert "b1 and a1, c1" in report.problems[0].cause.what
     assert "\nCRITICAL LinkBroken" in report.text(0)
+    assert "no_quorum" not in report.text(0), "the other two zones still serve"
     assert "CRITICAL QuorumLost" in health_page(report, 0)
     assert report.as_json()["findings"][0]["code"] == "QuorumLost"
     assert not any("restart" in finding.next for finding in report.findings)

@@ -25,9 +25,11 @@ class Problem:
     @property
     def headline(self) -> Finding:
         """The cause, with the severity and impact of the whole problem."""
-        if self.urgent:
-            return replace(self.cause, severity=CRITICAL, notice=self.urgent[0].notice)
-        return self.cause
+        if not self.urgent:
+            return self.cause
+        # A host behind a broken link reports a lost quorum although the other zones may still have one.
+        impact = self.cause if self.cause.code == "LinkBroken" else self.urgent[0]
+        return replace(self.cause, severity=CRITICAL, notice=impact.notice)
 
     @property
     def summaries(self) -> list[str]:
