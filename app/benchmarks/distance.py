@@ -15,7 +15,7 @@ from pathlib import Path
 from statistics import median
 
 sys.path.append(str(Path(__file__).resolve().parents[2]))
-from tests.support.service.lag_proxy import Proxies
+from tests.support.delay_proxy import Proxies
 
 
 def main() -> None:

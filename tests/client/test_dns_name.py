@@ -15,7 +15,7 @@ import pytest
 from holdfast_client import Client, OutcomeUnknown, Refused, Unavailable, addresses, endpoint, transport
 
 from tests.support.authority import Authority, pem
-from tests.support.local_servers import until
+from tests.support.waiting import wait_for
 
 NAME = "kv.holdfast.test"
 RESPONSES = {
@@ -162,7 +162,7 @@ def test_one_failure_discards_all_connections(network, idle):
     with ThreadPoolExecutor(4) as threads:
         try:
             reads = threads.map(client.get, ["held"] * 4)
-            until(lambda: len(old.requests) == 4, "the reads did not arrive")
+            wait_for("the reads arrive", lambda: len(old.requests) == 4)
             if idle:
                 old.release.set()
                 assert all(reads)

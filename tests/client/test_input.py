@@ -5,8 +5,9 @@ import contextlib
 import pytest
 from holdfast_client import arguments, export_file, redis_source
 
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
 from tests.support.redis_tasks import port_of, running_node
+from tests.support.waiting import wait_for
 
 
 @pytest.mark.parametrize(
@@ -101,7 +102,7 @@ def primaries(tmp_path_factory):
             for other in nodes:
                 other.execute_command("CLUSTER", "MEET", "127.0.0.1", port_of(node), bus)
             nodes.append(node)
-        until(lambda: all(b"state:ok" in node.execute_command("CLUSTER", "INFO") for node in nodes), "the cluster did not form")
+        wait_for("the cluster forms", lambda: all(b"state:ok" in node.execute_command("CLUSTER", "INFO") for node in nodes))
         for node, tag in zip(nodes, "bca", strict=True):  # each hash tag maps to that node's slot range
             node.mset({f"{prefix}/{{{tag}}}": tag for prefix in ("whole", "part", "moving")})
         yield nodes

@@ -9,8 +9,9 @@ import pytest
 from holdfast_client import ConditionFailed, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Refused, Unavailable
 
 from tests.support import ROOT
-from tests.support.local_servers import free_port, http_server, until
+from tests.support.local_servers import free_port, http_server
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_for
 
 
 def increment(value):
@@ -28,7 +29,7 @@ def test_keys_values_and_expiry(service, mode):
     client.delete(keys[0])
     assert client.get(keys[0]) is None
     client.put("brief", "", ttl=0.2)
-    until(lambda: client.get("brief") is None, "the key did not expire")
+    wait_for("the key expires", lambda: client.get("brief") is None)
 
 
 def test_a_session_reads_its_own_writes_and_can_be_resumed_from_its_token(service):
@@ -59,7 +60,7 @@ def test_a_dead_edge_and_one_without_quorum_are_skipped(service):
     cut_off = service.run("serve", DATA_FORMAT="2")
     for name in service.nodes:
         cut_off.request("POST", f"/circuit-breaker/{name}", b'{"state": "OPEN", "seconds": 600}')
-    until(lambda: cut_off.read("k").status == 503, "the instance still has a quorum")
+    wait_for("the instance loses its quorum", lambda: cut_off.read("k").status == 503)
     failing = f"http://127.0.0.1:{free_port()},http://127.0.0.1:{cut_off.port}"
     service.client(f"{failing},{service.urls['cp']}").put("passed-over", "v", if_absent=True)
     with pytest.raises(Unavailable):

@@ -15,7 +15,8 @@ from types import SimpleNamespace
 import pytest
 from holdfast_client import keeper, lock_command
 
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
+from tests.support.waiting import wait_for
 
 LOCK = [sys.executable, "-m", "holdfast_client", "lock"]
 BUSY, UNAVAILABLE, LOST = 75, 69, 79
@@ -209,7 +210,7 @@ def test_a_command_can_prompt_and_be_suspended_and_interrupted(service, key, pip
             send("one\n", "got one")
             send("\x1a", "code=148>")
             send("fg\n", "")
-            until(in_foreground, "the command did not get the terminal back")
+            wait_for("the command gets the terminal back", in_foreground)
             send("two\n", "got two")
             send("\x03", "code=130>")
         finally:

@@ -13,6 +13,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.missing_programs import require
+from tests.support.releases import export
 
 pytestmark = pytest.mark.long
 
@@ -41,16 +42,16 @@ RELEASES: dict[str, list[Difference]] = {
 #: The helper modules that the releases' tests import, by their names then.
 HELPERS = {
     "cluster": "tests.support.service.cluster",
-    **{name: f"tests.support.{name}" for name in ("authority", "loaded_ansible", "local_servers", "programs", "redis_tasks")},
+    **{name: f"tests.support.{name}" for name in ("authority", "loaded_ansible", "programs", "redis_tasks")},
 }
 #: The releases' round trips default to as many as a million keys. test_command.py checks memory use at full size.
 KEYS = "2000"
 
 
 def run_tests(release: str, place: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-    """Only tests/client is the release's. The configuration, and so the import path and the shared fixtures, is this checkout's."""
-    archive = subprocess.check_output(["git", "archive", f"{release}:tests/client"], cwd=ROOT)
-    subprocess.run(["tar", "-x", "-C", place], input=archive, check=True)
+    """The tests and local_servers.py are the release's. The configuration and HELPERS are this checkout's."""
+    export(f"{release}:tests/client", place)
+    export(f"{release}:tests/support", place, "local_servers.py")
     for name, module in HELPERS.items():
         (place / f"{name}.py").write_text(f"from {module} import *\n")
     for difference in RELEASES[release]:

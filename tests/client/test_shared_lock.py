@@ -11,8 +11,9 @@ import holdfast_client
 import pytest
 from holdfast_client import LockLost, LockTimeout, Unavailable
 
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture
@@ -37,14 +38,14 @@ def test_waiting_threads_take_turns(service, lossy, key):
             tokens.append(lock.token)
             lock.renew()
             polls = requests.count("GET")
-            until(lambda: len(tokens) == 4 or requests.count("GET") > polls + 3, "no thread is waiting")
+            wait_for("a thread is waiting", lambda: len(tokens) == 4 or requests.count("GET") > polls + 3)
             assert inside == [number]
             inside.clear()
 
     with ThreadPoolExecutor(4) as pool:
         with service.client().lock(key, ttl=60):
             results = pool.map(work, range(4))
-            until(lambda: requests.count("PUT") >= 4, "the threads did not start")
+            wait_for("the threads start", lambda: requests.count("PUT") >= 4)
         list(results)
     assert tokens == sorted(set(tokens))
 

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from holdfast_client import Refused
 
-from tests.support.local_servers import until
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture
@@ -16,10 +16,10 @@ def once_held(service):
     def waiting():
         return service.cp.metric("app_requests_waiting")
 
-    until(lambda: not waiting(), "an earlier test's long poll has not ended")
+    wait_for("earlier tests' long polls end", lambda: not waiting())
     with ThreadPoolExecutor(1) as pool:
         calls = []
-        yield lambda change: calls.append(pool.submit(lambda: (until(waiting, "no request is held"), change())))
+        yield lambda change: calls.append(pool.submit(lambda: (wait_for("a request is held", waiting), change())))
         for call in calls:
             call.result()
 

@@ -11,7 +11,6 @@ import pytest
 from tests.support.authority import Authority, pem
 from tests.support.programs import succeeded
 from tests.support.repositories.backup_host import PASSWORD, Host
-from tests.support.repositories.delayed_link import delayed
 from tests.support.repositories.history import THREE_DAYS, History
 from tests.support.repositories.servers import KINDS, new_key, served
 from tests.support.role_modules import load
@@ -27,8 +26,9 @@ class Site:
 
     def __init__(self, place: Path, server, link) -> None:
         self.server, self.link, self.store, keys = server, link, place / "store/db_g1", server.authorize(place)
-        self.host, self.history = Host(place, link.url, keys, server.ca), History(server.repositories / "a1", PASSWORD)
-        self.access = keys | {"repository": link.url, "repository_password": PASSWORD}
+        self.url = server.url_through(link)
+        self.host, self.history = Host(place, self.url, keys, server.ca), History(server.repositories / "a1", PASSWORD)
+        self.access = keys | {"repository": self.url, "repository_password": PASSWORD}
         self.access |= {"ca": Path(server.ca).read_text()} if server.ca else {"host_keys": server.public}
 
     def upload(self, count: int = 0) -> list[float]:
@@ -45,7 +45,7 @@ class Site:
 
 @pytest.fixture
 def site(request, tmp_path):
-    with served(getattr(request, "param", "sftp")) as server, delayed(server, 0) as link:
+    with served(getattr(request, "param", "sftp")) as server, server.proxied() as link:
         yield Site(tmp_path, server, link)
 
 
@@ -62,7 +62,8 @@ def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
     """Once the hosts are deployed, 210 s of the RTO remain for these downloads."""
     newest = site.upload(THREE_DAYS)[-1]
     assert site.host.play("access")[0] == 0
-    site.link.round_trip, started = 0.09, time.monotonic()
+    site.link.set_round_trip(0.09)
+    started = time.monotonic()
     found = site.survey()
     assert found["chosen"]["moment"] == newest and site.survey(earlier=found) == found
     surveyed = time.monotonic()
@@ -80,7 +81,7 @@ def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
 def test_each_fault_is_classified_correctly(site, monkeypatch):
     site.upload(40)
     assert site.survey(repository_password="another")["kind"] == "WrongPassword"
-    assert site.survey(repository=f"{site.link.url}/other")["kind"] == "Empty"
+    assert site.survey(repository=f"{site.url}/other")["kind"] == "Empty"
     monkeypatch.setattr(REPOSITORY, "OPEN_SECONDS", 10)
     for fault, kind in (
         (site.server.identity_replaced, "UnknownServer"),
@@ -97,12 +98,12 @@ def test_each_fault_is_classified_correctly(site, monkeypatch):
 def test_a_slow_download_finishes_and_an_interrupted_one_reports_unreachable(site, monkeypatch):
     site.upload(80)
     monkeypatch.setattr(REPOSITORY, "STALL_SECONDS", 15)
-    for fault in ("cut_after_bytes", "silent_after_bytes"):
+    for fault in ("close_after_bytes", "stall_after_bytes"):
         with monkeypatch.context() as patch:
             patch.setattr(site.link, fault, 500_000)
             assert (found := site.survey())["kind"] == "Unreachable", found
     monkeypatch.setattr(REPOSITORY, "CONCURRENT_REQUESTS", 1)
-    site.link.round_trip = 0.07
+    site.link.set_round_trip(0.07)
     assert "problem" not in site.survey()
 
 

@@ -11,9 +11,9 @@ import pytest
 
 from tests.repositories.operations_host import LOCK
 from tests.support import ROOT
-from tests.support.local_servers import until
 from tests.support.programs import succeeded, write_program
 from tests.support.repositories.backup_host import PASSWORD, load
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 
@@ -50,7 +50,7 @@ def test_a_backup_waits_for_a_live_prune_but_not_for_a_dead_one(host, monkeypatc
         try:
             with paused_prune(host):
                 backup = pool.submit(host.backup, monkeypatch)
-                until(lambda: calls.read_text().count(" unlock") >= 2, calls, seconds=60)
+                wait_for("a second unlock", lambda: calls.read_text().count(" unlock") >= 2, logs=[calls])
                 assert host.snapshots() == []
             assert backup.result(60) == 0 and len(host.snapshots()) == 1
         finally:

@@ -1,14 +1,13 @@
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from tests.support.delay_proxy import Proxies
 from tests.support.service.backups import Backups
-from tests.support.service.cluster import SRC, USUAL, Cluster
-from tests.support.service.lag_proxy import Proxies
+from tests.support.service.cluster import Cluster, release_options
 from tests.support.service.restored import Restorable
 from tests.support.service.two_regions import Regions
 
@@ -70,6 +69,4 @@ def backups(backed_up: Cluster, tmp_path: Path) -> Backups:
 @pytest.fixture
 def older(tmp_path: Path) -> dict[str, object]:
     """Keyword arguments that make ``run`` start release 76714929."""
-    archive = subprocess.check_output(["git", "archive", "76714929", "app/src"], cwd=SRC.parents[1])
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
-    return {"launch": USUAL, "PYTHONPATH": str(tmp_path / "app/src")}
+    return release_options(tmp_path, "76714929")

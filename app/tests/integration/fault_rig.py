@@ -10,10 +10,9 @@ from collections.abc import Callable
 from pathlib import Path
 from random import Random
 
+from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.service.cluster import App, Cluster
 from tests.support.service.histories import Histories
-from tests.support.service.lag_proxy import Path as Route
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 INSTANCES, WRITERS, READERS = 3, 3, 6
@@ -33,7 +32,7 @@ class Rig:
         self.cluster = cluster
         self.random = Random(7)
         self.changes = 0
-        self.routes: list[dict[str, Route]] = []
+        self.routes: list[dict[str, NetworkPath]] = []
         self.apps: list[App] = []
         for number in range(INSTANCES):
             routes = {name: proxies.path(node.port) for name, node in cluster.nodes.items()}

@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from app.tests.integration.ap_zones import ZONES, contents, converged, start
+from tests.support.delay_proxy import Proxies
 from tests.support.service.cluster import App, Cluster
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 BROKEN = (str(Path(__file__).with_name("broken_ap_late.py")),)

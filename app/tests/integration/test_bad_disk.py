@@ -20,9 +20,8 @@ from app.tests.integration.disks import (
     stopped,
 )
 from app.tests.integration.health_command import findings
-from app.tests.integration.releases import last_release
 from app.tests.integration.repairs import fill, load, repair
-from tests.support.service.cluster import App, Cluster
+from tests.support.service.cluster import App, Cluster, release_options
 from tests.support.service.two_regions import Regions
 from tests.support.waiting import wait_for
 
@@ -129,7 +128,7 @@ def test_a_rolling_restart_fails_no_request_of_this_release_or_the_last(regions:
     west = regions.west
     fill(west, 3000)
     new = west.run("serve", "cp", **PATIENT)
-    old = west.run("serve", "cp", **last_release(tmp_path), **PATIENT)
+    old = west.run("serve", "cp", **release_options(tmp_path), **PATIENT)
     replicators = [west.run("replicate", "ap", name) for name in west.nodes]
     with load(new) as seen_new, load(old) as seen_old:
         for node in [*west.nodes.values()] * 3:

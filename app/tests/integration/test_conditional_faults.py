@@ -13,7 +13,7 @@ import pytest
 
 from app.tests.integration.conditional_clients import Lock, Mix, SharedCounter, ask
 from app.tests.integration.fault_rig import FAULTS, Rig, kill_node, pause_node
-from app.tests.integration.releases import last_release
+from tests.support.service.cluster import release_options
 from tests.support.waiting import wait_for
 
 #: Delays in seconds: towards the node only, and in both directions.
@@ -90,7 +90,7 @@ def test_the_last_release_shares_keys_with_this_one_and_takes_over_after_a_rollb
     rig = Rig(cluster, proxies, None, DATA_FORMAT="2")
     rig.apps[0].stop()
     nodes = ",".join(f"{name}=127.0.0.1:{route.port}" for name, route in rig.routes[0].items())
-    old = rig.apps[0] = cluster.run("serve", "cp", NODES=nodes, DATA_FORMAT="2", **last_release(tmp_path))
+    old = rig.apps[0] = cluster.run("serve", "cp", NODES=nodes, DATA_FORMAT="2", **release_options(tmp_path))
     clients = Clients(rig)
 
     def increments(least: int) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
 import time
 from pathlib import Path
 
@@ -17,7 +16,7 @@ from holdfast.versions import Tag, sealed
 from app.tests.integration.ap_zones import plant
 from app.tests.integration.cp_registers import ABSENT, PRESENT, everywhere, future_tag, service, tag
 from app.tests.integration.early_collection import MODES, SETTINGS, replicators, stored
-from tests.support.service.cluster import PASSWORD, SRC, USUAL, App, Cluster
+from tests.support.service.cluster import PASSWORD, App, Cluster, release_options
 from tests.support.service.two_regions import NAMES, Regions
 from tests.support.waiting import wait_for
 
@@ -178,10 +177,7 @@ def test_a_replica_that_missed_only_early_ap_collections_needs_no_repair(
 
 @pytest.mark.long
 def test_early_collection_survives_an_upgrade_from_76714929_and_a_rollback(cluster: Cluster, tmp_path: Path) -> None:
-    archive = tmp_path / "released.tar"
-    subprocess.run(["git", "archive", "-o", archive, "76714929", "app/src"], cwd=SRC.parents[1], check=True)
-    subprocess.run(["tar", "-xf", archive], cwd=tmp_path, check=True)
-    released = {**SETTINGS, "launch": USUAL, "PYTHONPATH": str(tmp_path / "app/src")}
+    released = SETTINGS | release_options(tmp_path, "76714929")
     old = [cluster.run("serve", mode, **released) for mode in MODES]
     new = [cluster.run("serve", mode, **SETTINGS) for mode in MODES]
     old_replicator, running = cluster.run("replicate", "ap", NAMES[0], **released), replicators(cluster, NAMES[1:])

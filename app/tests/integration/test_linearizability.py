@@ -15,8 +15,8 @@ from app.tests.integration.fault_rig import (
     FAULTS,
     Rig,
 )
+from tests.support.delay_proxy import Proxies
 from tests.support.service.cluster import Cluster
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 SOUND_SEC, CONTROL_SEC = 20.0, 90.0

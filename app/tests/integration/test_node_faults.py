@@ -14,8 +14,8 @@ from collections.abc import Callable
 import pytest
 
 from app.tests.integration.node_faults import FAST_SEC, TIMEOUT_SEC, Load, assert_rejoins, breaker, ended, fill_disk
+from tests.support.delay_proxy import Proxies
 from tests.support.service.cluster import PASSWORD, App, Cluster, Node
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 Change = Callable[[Node], None]

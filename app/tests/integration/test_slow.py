@@ -9,23 +9,22 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.service.cluster import Cluster, program
-from tests.support.service.lag_proxy import Path as Proxy
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 SECONDS = "--seconds=0.5"
 
 
 @pytest.fixture
-def proxy(cluster: Cluster) -> Iterator[Proxy]:
+def proxy(cluster: Cluster) -> Iterator[NetworkPath]:
     """A proxy to db_g2. It accepts connections immediately, like a host whose Redis is slow."""
     proxies = Proxies()
     yield proxies.path(cluster.nodes["db_g2"].port)
     proxies.stop()
 
 
-def slow(cluster: Cluster, proxy: Proxy, *arguments: str, stdin: str = "", **extra: str) -> str:
+def slow(cluster: Cluster, proxy: NetworkPath, *arguments: str, stdin: str = "", **extra: str) -> str:
     nodes = {name: node.port for name, node in cluster.nodes.items()} | {"db_g2": proxy.port}
     listed = ",".join(f"{name}=127.0.0.1:{port}" for name, port in nodes.items())
     done = subprocess.run(
@@ -40,7 +39,7 @@ def slow(cluster: Cluster, proxy: Proxy, *arguments: str, stdin: str = "", **ext
     return done.stdout
 
 
-def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, proxy: Proxy) -> None:
+def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, proxy: NetworkPath) -> None:
     assert "No component visible" in slow(cluster, proxy, SECONDS)
     proxy.delay = 0.1
     output = slow(cluster, proxy, SECONDS)
@@ -58,7 +57,9 @@ def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, pro
     assert plan == {"host": "a2", "nodes": ["db_g2"], "replicas": []}
 
 
-def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(cluster: Cluster, proxy: Proxy) -> None:
+def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(
+    cluster: Cluster, proxy: NetworkPath
+) -> None:
     app = cluster.run("serve")
     wait_for("serves", app.ready)
     url = f"--replica=app_cp_1=http://127.0.0.1:{app.port}"
@@ -85,14 +86,14 @@ def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(cl
     assert "no metrics" in output
 
 
-def test_a_dead_node_is_reported_as_not_responding(cluster: Cluster, proxy: Proxy) -> None:
+def test_a_dead_node_is_reported_as_not_responding(cluster: Cluster, proxy: NetworkPath) -> None:
     cluster.nodes["db_g3"].kill()
     output = slow(cluster, proxy, SECONDS)
     [row] = [line for line in output.splitlines() if line.split()[:2] == ["node", "db_g3"]]
     assert row.endswith("not measured  not responding")
 
 
-def test_a_hung_node_is_reported_as_slow(cluster: Cluster, proxy: Proxy) -> None:
+def test_a_hung_node_is_reported_as_slow(cluster: Cluster, proxy: NetworkPath) -> None:
     cluster.nodes["db_g3"].signal(signal.SIGSTOP)
     try:
         assert "The node db_g3 is slow" in slow(cluster, proxy, SECONDS)

@@ -15,9 +15,9 @@ from holdfast.probe.records import encode, stamp
 
 from app.tests.integration.live_drill import LiveDrill
 from app.tests.integration.probe_command import lines, token
+from tests.support.delay_proxy import Proxies
 from tests.support.service import drill_files
 from tests.support.service.cluster import Cluster
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 ROUND_TRIPS = {"ab": 0.04, "ac": 0.06, "bc": 0.08}

@@ -15,6 +15,8 @@ from holdfast.nodes.command import Answer, Failed, plain_command
 from holdfast.nodes.link import MAX_QUEUE_BYTES, NodeLink
 from holdfast.settings import Address, RedisAccess
 
+from tests.support.waiting import wait_for
+
 ACCESS = RedisAccess("service", "a" * 32, False, "", "", "")
 LARGE = b"v" * 8_000_000
 
@@ -78,7 +80,6 @@ def test_queued_large_commands_are_limited_by_size(node: Node) -> None:
     link.submit(plain_command(("PING",), time.monotonic() + 60, outcomes.append))
     assert len(outcomes) == 2, "a small command must still be queued"
     link.start()
-    while len(outcomes) < MAX_QUEUE_BYTES // len(LARGE) + 3:
-        time.sleep(0.01)
+    wait_for("the queue drains", lambda: len(outcomes) >= MAX_QUEUE_BYTES // len(LARGE) + 3)
     assert ask(link, 30.0, "SET", "k", LARGE) == Answer(b"OK"), "the drained queue must accept large commands"
     link.stop()

@@ -11,6 +11,8 @@ from holdfast.nodes import link, scripts
 from holdfast.nodes.command import Answer, Failed, plain_command
 from holdfast.settings import Address, RedisAccess
 
+from tests.support.waiting import wait_for
+
 LOST = Failed("timeout", False)
 
 
@@ -68,8 +70,7 @@ def wire(monkeypatch):
 def test_a_command_does_not_wait_for_earlier_replies(wire):
     for name in "abc":
         wire.send(name)
-        while not wire.link._polling:
-            time.sleep(0.001)
+        wait_for("the link polls", lambda: wire.link._polling, pause=0.001)
     wire.node.sendall(b":1\r\n:2\r\n:3\r\n")
     assert wire.results(3) == {"a": Answer(1), "b": Answer(2), "c": Answer(3)}
 

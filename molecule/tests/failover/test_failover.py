@@ -15,8 +15,9 @@ from tests.support import ROOT
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.colleague import Colleague
 from tests.support.lab.measured import hosts_first
-from tests.support.lab.regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
+from tests.support.lab.regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, west
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 #: Drill options with a low request rate. All hosts may share two cores, so at higher rates the drill would measure CPU saturation.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
@@ -79,7 +80,7 @@ def test_every_monitor_shows_the_drill(lab, colleague, failed_over):
 
 
 def test_promoted_nodes_become_members_without_intervention(lab, failed_over):
-    until("all nodes are members", 60, lambda: {n["state"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"member"})
+    wait_on_lab("all nodes are members", lambda: {n["state"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"member"}, 60)
 
 
 def test_old_region_is_fenced_when_its_power_returns(lab, failed_over):
@@ -99,7 +100,7 @@ def test_old_region_is_fenced_when_its_power_returns(lab, failed_over):
                 reasons.add(response.json()["error"]["code"])
         return reasons == {"fenced"}
 
-    until("every edge of east says fenced", 90, closed)
+    wait_on_lab("every edge of east says fenced", closed, 90)
 
 
 def test_deploy_keeps_west_primary_and_removes_a_surplus_app_instance(lab, failed_over):
@@ -187,14 +188,14 @@ def test_probe_detects_the_writes_lost_by_an_unfenced_promotion(lab, probe):
     file, command, lost = probe
     targets = [f"--target={edge['zone']}/cp={edge['cp']}" for edge in lab.edges]
     client = command("run", *targets, "--rate=20", "--duration=180", "--prefix=no-drill:", f"--out={file}")
-    until("it writes", 30, lambda: file.exists() and file.read_text().count('"op":"write"') > 60)
+    wait_on_lab("it writes", lambda: file.exists() and file.read_text().count('"op":"write"') > 60, 30)
     host = lab.host("lab-dr1")
     epoch = region_status(lab, "lab-dr1")["epoch"] + 1
     for node in ("db_g1", "db_g2", "db_g3"):
         host.check_output(f"docker exec {node} redis-cli -e replicaof no one")
     promoted = time.monotonic()
     host.check_output(" ".join([*REGION, f"promote --epoch {epoch} --reason 'a test without a fence'"]))
-    until("east says fenced", 30, lambda: {health(lab, edge["cp"]) for edge in lab.edges} == {"fenced"})
+    wait_on_lab("east says fenced", lambda: {health(lab, edge["cp"]) for edge in lab.edges} == {"fenced"}, 30)
     print(f"east was fenced {time.monotonic() - promoted:.1f} s after the promotion began")
     client.terminate()
     client.wait(timeout=20)

@@ -24,7 +24,8 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
 from tests.support.lab.cloud import NETWORKS, Cloud
 from tests.support.lab.measured import hosts_first
 from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts, make_minimal
-from tests.support.lab.regions import health, until
+from tests.support.lab.regions import health
+from tests.support.waiting import wait_on_lab
 
 #: Not the defaults, so that the name servers, monitors, drills and runbooks must follow the inventory.
 PORTS = {"cp": 443, "ap": 8443}
@@ -150,7 +151,7 @@ def test_site_succeeds_with_only_the_printed_ports_open(user):
     user.opens_ports()
     output = user.run_cli(*SITE)
     assert "18 reads ok" in output, output
-    until("the standby has synced", 120, lambda: health(user, user.url("lab-dr1")) == "standby")
+    wait_on_lab("the standby has synced", lambda: health(user, user.url("lab-dr1")) == "standby", 120)
     assert_node_count(user, 3)
 
 
@@ -192,9 +193,9 @@ def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path)
         return [line for line in map(json.loads, "".join(found).splitlines()) if line.get("key") == "through-the-balancer"]
 
     try:
-        until("the load balancer listens", 30, all_up)
+        wait_on_lab("the load balancer listens", all_up, 30)
         client.post(f"{user.url(BALANCER)}/write/through-the-balancer", data="x", timeout=10).raise_for_status()
-        until("the write is in an audit log", 60, audited)
+        wait_on_lab("the write is in an audit log", audited, 60)
         assert {line["client"] for line in audited()} == {user.address}
 
         url, anonymous = f"{user.url(BALANCER)}/read/through-the-balancer", user.client(None)

@@ -22,12 +22,12 @@ from tests.support import ROOT
 from tests.support.lab.access import PORTS
 from tests.support.lab.clients import USERS_ENVIRONMENT
 from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, make_hosts, start_all_hosts
-from tests.support.lab.regions import region_status, until
+from tests.support.lab.regions import region_status
 from tests.support.lab.stored import Stored
 from tests.support.local_servers import free_port
-from tests.support.repositories.delayed_link import delayed
 from tests.support.repositories.history import History
 from tests.support.repositories.servers import Sshd, new_key
+from tests.support.waiting import wait_on_lab
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
 #: Hosts that are recovered at a new address: inventory name -> the lab machine that has that address.
@@ -102,7 +102,7 @@ def link():
     server = recall("server")
     server.start()
     try:
-        with delayed(server, 0, recall("port")) as relay:
+        with server.proxied(recall("port")) as relay:
             yield relay
     finally:
         server.stop()
@@ -127,7 +127,7 @@ def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user, link):
     server = recall("server")
     user.init_inventory()
     user.add_standby()
-    user.set_variables("backup", backup_repository=link.url, backup_access=server.authorize(user.home))
+    user.set_variables("backup", backup_repository=server.url_through(link), backup_access=server.authorize(user.home))
     user.run_cli(*SITE)
     (PLACE / "kit.ini").write_text(user.run_cli("kit", "-i", "mine"))
     for kept in (user.state_directory / "tokens/write", user.place / "mine/pki/ca.pem"):
@@ -148,7 +148,7 @@ def test_everything_is_destroyed_while_a_client_writes(user):
             acknowledged.append((time.time(), mode, key))
         return min(backed_up_until(user)) > started + 5
 
-    until("every node has uploaded a backup", 600, writes_until_backed_up)
+    wait_on_lab("every node has uploaded a backup", writes_until_backed_up, 600)
     last = {"epoch": region_status(user, "lab-dr1")["epoch"], "backup": max(backed_up_until(user)), "lost": time.time()}
     user.loses_every_host()
     remember("before", last | {"expected": stored.expected, "acknowledged": acknowledged})
@@ -178,7 +178,7 @@ def test_wrong_passwords_an_empty_repository_and_running_site_instead_of_recover
 
 
 def test_the_service_is_recovered_in_time(user, link):
-    link.round_trip = ROUND_TRIP_SECONDS
+    link.set_round_trip(ROUND_TRIP_SECONDS)
     user.starts_from_nothing()
     started = time.monotonic()
     user.fetches_the_inventory()
@@ -203,7 +203,7 @@ def test_every_key_of_the_last_backup_is_read_with_the_old_token_and_ca(user):
 
 
 def test_recovered_deployment_works_normally_and_old_backups_are_intact(user):
-    until("backups have resumed", 600, lambda: min(backed_up_until(user)) > recall("before")["lost"])
+    wait_on_lab("backups have resumed", lambda: min(backed_up_until(user)) > recall("before")["lost"], 600)
     user.host(MOVED["lab-a1"]).check_output("systemctl start holdfast-backup-keep")
     assert recall("files").items() <= stored_files().items()
     assert "has data" in user.run_cli("run", "recover", "-i", "mine", "-e", f"{REASON} confirm=west", fails=True)

@@ -31,10 +31,11 @@ from tests.support.lab.access import PORTS
 from tests.support.lab.applications import DOMAIN, Application, lab_dns
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
 from tests.support.lab.own_servers import REGION, SERVERS, SITE, UNCHANGED, Deployer, make_hosts
-from tests.support.lab.regions import last_answer, region_status, until
+from tests.support.lab.regions import region_status
 from tests.support.lab.watched import fired, query
 from tests.support.local_servers import free_port
 from tests.support.repositories.servers import Sshd
+from tests.support.waiting import last_answer, wait_on_lab
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-three-sites-proof")
 #: The delay on each host's link. A round trip crosses both links twice: a-b takes 40 ms, a-c 60 ms and b-c 80 ms.
@@ -87,11 +88,11 @@ def clients_of(user, name: str):
         for client in clients:
             client.start()
         try:
-            until("the clients write", 30, lambda: all(client.acknowledged(0) for client in clients))
+            wait_on_lab("the clients write", lambda: all(client.acknowledged(0) for client in clients), 30)
             started = time.time()
             yield
             ended = time.time()
-            until("the clients write again", 60, lambda: all(client.acknowledged(ended) for client in clients))
+            wait_on_lab("the clients write again", lambda: all(client.acknowledged(ended) for client in clients), 60)
             downtimes = {client.mode: round(client.downtime(started), 1) for client in clients}
         finally:
             for client in clients:
@@ -181,7 +182,7 @@ def test_values_of_1_mib_are_written_through_every_site(user):
             cp, ap = (f"{user.url(other, mode)}/v1/kv/large-{name}" for mode in PORTS)
             read = client.get(cp, timeout=30)
             assert (read.status_code, read.content == LARGE) == (200, True)
-            until("the AP value has replicated", 30, lambda url=ap: client.get(url, timeout=30).content == LARGE)
+            wait_on_lab("the AP value has replicated", lambda url=ap: client.get(url, timeout=30).content == LARGE, 30)
 
 
 def test_the_isolation_ends_without_the_control_machine(user):
@@ -189,13 +190,13 @@ def test_the_isolation_ends_without_the_control_machine(user):
     wait_until_ready(user)
     command = [user.deploy, *drill(THIRD, "drill_outage_seconds=15")]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.process_options) as run:
-        until("the site is isolated", 240, lambda: run.poll() is not None or not user.reaches(THIRD))
+        wait_on_lab("the site is isolated", lambda: run.poll() is not None or not user.reaches(THIRD), 240)
         assert run.poll() is None
         os.killpg(run.pid, signal.SIGKILL)
     os.kill(int((user.last_drill() / "probe.pid").read_text()), signal.SIGKILL)
     assert "db_g3" in user.run_cli(*drill(FIRST), fails=True)
     assert json.loads((user.last_drill() / "record.json").read_text())["failed_phase"] == "phase 2 Preflight"
-    until("the site is back", 240, lambda: user.reaches(THIRD))
+    wait_on_lab("the site is back", lambda: user.reaches(THIRD), 240)
     wait_until_ready(user)
 
 
@@ -214,7 +215,7 @@ def test_zone_drill_meets_the_rto_and_loses_no_cp_write(user, name, fault):
 
 def test_the_drill_counts_for_the_alert_and_the_checklist(user):
     metric = f'holdfast_drill_last_success_timestamp_seconds{{runbook="zone_drill", instance="{SECOND}"}}'
-    until("the drill is scraped", 60, lambda: any(query(user, SECOND, metric)))
+    wait_on_lab("the drill is scraped", lambda: any(query(user, SECOND, metric)), 60)
     assert "PASS  A failover drill passed" in user.run_cli("verify", "-i", "mine")
 
 
@@ -247,7 +248,7 @@ def test_replaced_host_serves_the_old_data_and_site_is_idempotent(user):
     assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", "the node was not refilled"
     for mode in PORTS:
         url = f"{user.url(FIRST, mode)}/v1/kv/large-{FIRST}"
-        until("the new host serves the old value", 60, lambda url=url: user.client().get(url, timeout=30).content == LARGE)
+        wait_on_lab("the new host serves the old value", lambda url=url: user.client().get(url, timeout=30).content == LARGE, 60)
     assert len(ask(NameServer.parse(user.hosts[FIRST]["address"]), f"cp.{DOMAIN}")[0]) == 3
     assert UNCHANGED.search(user.run_cli("site", "-i", "mine"))
 

@@ -16,9 +16,11 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
 from tests.support.lab.installed_release import REASON, ZONES, Installed
 from tests.support.lab.measured import measured
 from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, make_hosts
-from tests.support.lab.regions import region_status, until
+from tests.support.lab.regions import region_status
 from tests.support.lab.stored import Stored
 from tests.support.programs import succeeded
+from tests.support.releases import export
+from tests.support.waiting import wait_on_lab
 
 
 class Checkout(Deployer):
@@ -28,8 +30,7 @@ class Checkout(Deployer):
 
     def deploys_the_release(self) -> None:
         self.checkout, self.state_directory = self.place / "release", self.home / "holdfast-production"
-        self.checkout.mkdir()
-        subprocess.run(["tar", "-xC", self.checkout], input=subprocess.check_output(["git", "archive", "f06a5c5"], cwd=ROOT), check=True)
+        export("f06a5c5", self.checkout)
         self.in_checkout(sys.executable, "-m", "venv", ".venv")
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
@@ -110,7 +111,7 @@ def test_upgrade_fails_no_request_and_data_survives_a_downgrade(user, tmp_path):
     after = Stored(user, "after")
     after.write()
     assert after.missing() == []
-    until("the standby follows", 120, lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"})
+    wait_on_lab("the standby follows", lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"}, 120)
     assert UNCHANGED.search(user.run_cli(*SITE))
     user.run_cli("health", "-i", "mine")
 

@@ -3,11 +3,12 @@
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
 
-import importlib
+import importlib.util
 import json
 import pickle
 import shutil
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
@@ -22,9 +23,11 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_r
 from tests.support.lab.installed_release import REASON, ZONES, Installed
 from tests.support.lab.measured import measured
 from tests.support.lab.own_servers import SERVERS, SITE, make_hosts
-from tests.support.lab.regions import last_answer, region_status, until
+from tests.support.lab.regions import region_status
 from tests.support.lab.stored import Stored
+from tests.support.releases import export
 from tests.support.repositories.servers import Sshd
+from tests.support.waiting import last_answer, wait_on_lab
 
 RELEASE = "76714929"
 PLACE = Path(tempfile.gettempdir(), "holdfast-upgrade-proof")
@@ -92,7 +95,9 @@ def assert_no_failover(user: Operator) -> None:
     """A failover raises the region epoch, and leaves automatic failover disarmed."""
     status = region_status(user, "lab-a1")
     assert status["serving_epoch"] == status["epoch"] == recall("epoch")
-    until("the standby replicates", 120, lambda: {one.get("link") for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"})
+    wait_on_lab(
+        "the standby replicates", lambda: {one.get("link") for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"}, 120
+    )
     user.wait_until_armed()
 
 
@@ -112,10 +117,12 @@ def user(sftp):
 @pytest.fixture
 def released_client(tmp_path, monkeypatch):
     """The release's holdfast_client package, imported under another name."""
-    archive = ["git", "archive", "--prefix=released_client/", f"{RELEASE}:client/src/holdfast_client"]
-    subprocess.run(["tar", "-xC", tmp_path], input=subprocess.check_output(archive, cwd=ROOT), check=True)
-    monkeypatch.syspath_prepend(tmp_path)
-    return importlib.import_module("released_client")
+    package = export(f"{RELEASE}:client/src/holdfast_client", tmp_path / "released_client")
+    spec = importlib.util.spec_from_file_location(package.name, package / "__init__.py")
+    module = importlib.util.module_from_spec(spec)
+    monkeypatch.setitem(sys.modules, spec.name, module)
+    spec.loader.exec_module(module)
+    return module
 
 
 def test_01_set_up_empty_servers_and_the_inventory():

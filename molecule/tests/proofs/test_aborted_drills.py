@@ -18,9 +18,10 @@ from tests.support.lab.applications import Application, holdfast_client, lab_dns
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
 from tests.support.lab.measured import hosts_first
 from tests.support.lab.pager import pager
-from tests.support.lab.regions import EVIDENCE, assert_passed, region_status, runbook, until
+from tests.support.lab.regions import EVIDENCE, assert_passed, region_status, runbook
 from tests.support.lab.watched import MONITORS, alerts
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 __all__ = ["pager"]  # a fixture
 
@@ -66,7 +67,7 @@ class Scene:
             file = self.directory and self.directory / "record.json"
             return file and file.exists() and condition(json.loads(file.read_text()))
 
-        until("the drill reaches that step", FIVE_MINUTES, met)
+        wait_on_lab("the drill reaches that step", met, FIVE_MINUTES)
 
     def is_broken(self):
         self.reaches(lambda record: record["phases"][-1]["number"] > 1)
@@ -100,7 +101,7 @@ class Scene:
     def east_serves(self, left=frozenset()):
         """Assert that the application is served again, has lost nothing, and that only `left` remains of the drill."""
         now = time.time()
-        until("the application is served", 60, lambda: self.application.acknowledged(now))
+        wait_on_lab("the application is served", lambda: self.application.acknowledged(now), 60)
         wait_until_ready(self.lab)
         lost, found = self.application.missing(self.lab, self.lab.hosts[EAST[0]]["address"], self.since), self.left_behind()
         seen = f"longest gap {self.application.downtime(self.since):.1f} s, {len(self.application.errors(self.since))} errors"
@@ -111,8 +112,8 @@ class Scene:
 @pytest.fixture
 def scene(lab, pager, tmp_path):
     wait_until_ready(lab)
-    until("west replicates", 120, lambda: all(node.get("link") == "up" for node in region_status(lab, WEST)["nodes"].values()))
-    until("no outage alert", FIVE_MINUTES, lambda: not OUTAGE_ALERTS & set(alerts(lab, MONITORS[0]).split()))
+    wait_on_lab("west replicates", lambda: all(node.get("link") == "up" for node in region_status(lab, WEST)["nodes"].values()), 120)
+    wait_on_lab("no outage alert", lambda: not OUTAGE_ALERTS & set(alerts(lab, MONITORS[0]).split()), FIVE_MINUTES)
     application = Application(lab, holdfast_client, "cp")
     with lab_dns(lab), hosts_first():
         application.start()
@@ -131,7 +132,7 @@ def meanwhile(host, command, undo):
 
 
 def arm():
-    until("automatic failover is armed", 90, lambda: on(EAST[0], "holdfast region auto on").returncode == 0)
+    wait_on_lab("automatic failover is armed", lambda: on(EAST[0], "holdfast region auto on").returncode == 0, 90)
 
 
 @pytest.mark.parametrize(
@@ -174,12 +175,12 @@ def test_ctrl_c_after_fencing_reopens_the_region_and_leaves_it_armed(scene):
     scene.start("partition")
     scene.is_fenced()
     os.killpg(scene.process.pid, signal.SIGINT)
-    until("the rollback", 60, (scene.directory / "put_back.log").exists)
+    wait_on_lab("the rollback", (scene.directory / "put_back.log").exists, 60)
     os.killpg(scene.process.pid, signal.SIGINT)
     scene.ends(99)
     scene.east_serves()
     assert not scene.pages() & OUTAGE_ALERTS
-    until("still armed", 60, lambda: json.loads(on(WEST, "holdfast region auto").stdout)["state"] == "armed")
+    wait_on_lab("still armed", lambda: json.loads(on(WEST, "holdfast region auto").stdout)["state"] == "armed", 60)
 
 
 def test_a_closed_terminal_ends_a_fault_that_the_agents_have_not_claimed(scene):
@@ -200,7 +201,7 @@ def test_a_partition_ends_by_itself_if_the_control_machine_dies_before_fencing(s
     scene.is_broken()
     scene.lose_control_machine()
     killed = time.time()
-    until("the application is served", FIVE_MINUTES, lambda: scene.application.acknowledged(killed + 5))
+    wait_on_lab("the application is served", lambda: scene.application.acknowledged(killed + 5), FIVE_MINUTES)
     scene.east_serves(left={"lock", "keys"})
 
 
@@ -210,15 +211,15 @@ def test_somebody_is_paged_if_the_control_machine_dies_after_fencing(scene):
     scene.is_fenced()
     scene.lose_control_machine()
     killed = time.time()
-    until("a page", FIVE_MINUTES, lambda: scene.pages() & OUTAGE_ALERTS)
+    wait_on_lab("a page", lambda: scene.pages() & OUTAGE_ALERTS, FIVE_MINUTES)
     print(f"RESULT paged after {time.time() - killed:.0f} s")
-    until("the link is back", killed + FIVE_MINUTES - time.time(), lambda: not any(map(is_isolated, EAST)))
+    wait_on_lab("the link is back", lambda: not any(map(is_isolated, EAST)), killed + FIVE_MINUTES - time.time())
     assert not scene.application.acknowledged(killed + 5), "a timer must not lift the fence"
     succeeded(runbook("dr_failover", to="west", confirm="west", accept_data_loss="10m")[0])
     succeeded(runbook("dr_follow", to="east", confirm="east", replay="safe")[0])
     assert not scene.left_behind(WEST)
 
-    until("no outage alert", FIVE_MINUTES, lambda: not OUTAGE_ALERTS & set(alerts(scene.lab, MONITORS[0]).split()))
+    wait_on_lab("no outage alert", lambda: not OUTAGE_ALERTS & set(alerts(scene.lab, MONITORS[0]).split()), FIVE_MINUTES)
     print(f"RESULT paged: {sorted(scene.pages())}")
     scene.pager.received.clear()
     assert_passed(*runbook("dr_failover", to="east", fault="link", **DRILL))

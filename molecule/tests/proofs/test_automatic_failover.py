@@ -14,7 +14,8 @@ from tests.support.lab import rotations
 from tests.support.lab.applications import running
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.period_report import reported_runs
-from tests.support.lab.regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to, until
+from tests.support.lab.regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to
+from tests.support.waiting import wait_on_lab
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
@@ -38,7 +39,7 @@ def arm(lab) -> tuple[str, str]:
 
 def follow(lab, region: str) -> None:
     start_hosts(lab)
-    until(f"{region} has booted", 180, lambda: lab.host(HOST[region]).run("docker exec app_cp_1 holdfast region status").rc == 0)
+    wait_on_lab(f"{region} has booted", lambda: lab.host(HOST[region]).run("docker exec app_cp_1 holdfast region status").rc == 0, 180)
     done, _ = runbook("dr_follow", to=region, confirm=region, replay="none")
     assert done.returncode == 0, done.stdout[-4000:]
 
@@ -72,9 +73,9 @@ def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path)
         try:
             for host in outside:
                 host.check_output("nft %s", f"table inet cut {{ chain in {{ type filter hook prerouting priority -150; {rule}; }}; }}")
-            until("the standby takes over", 60, lambda: region_status(lab, HOST[standby])["serving_epoch"])
+            wait_on_lab("the standby takes over", lambda: region_status(lab, HOST[standby])["serving_epoch"], 60)
             opened = time.time()
-            until("every application is served", 30, lambda: all(one.acknowledged(opened) for one in applications))
+            wait_on_lab("every application is served", lambda: all(one.acknowledged(opened) for one in applications), 30)
         finally:
             for host in outside:
                 host.run("nft delete table inet cut")
@@ -90,7 +91,7 @@ def no_failover(lab):
     active, _ = arm(lab)
     epoch = region_status(lab, HOST[active])["serving_epoch"]
     yield
-    until("it is armed again", 90, lambda: auto(lab, active).get("state") == "armed")
+    wait_on_lab("it is armed again", lambda: auto(lab, active).get("state") == "armed", 90)
     assert region_status(lab, HOST[active])["serving_epoch"] == epoch
 
 

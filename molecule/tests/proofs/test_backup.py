@@ -16,6 +16,7 @@ from tests.support.lab.backed_up import ACCESS, back_up, nodes, with_nodes, writ
 from tests.support.lab.clients import play
 from tests.support.lab.period_report import reported_runs
 from tests.support.lab.regions import runbook
+from tests.support.waiting import wait_for
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
 REPOSITORIES = "/srv/holdfast/restic"
@@ -105,10 +106,7 @@ def test_every_node_has_a_backup_and_a_recent_success_metric(lab, ops, backed_up
 def test_the_timer_makes_backups_by_itself(lab, ops, backed_up):
     host, before = lab.host("lab-a1"), len(snapshots(ops, "lab-a1"))
     assert host.check_output("systemctl is-active holdfast-backup@db_g1.timer") == "active"
-    end = time.monotonic() + 300
-    while len(snapshots(ops, "lab-a1")) == before:
-        assert time.monotonic() < end, "no backup within five minutes"
-        time.sleep(5)
+    wait_for("a new backup", lambda: len(snapshots(ops, "lab-a1")) != before, 300, pause=5)
 
 
 def test_a_host_can_neither_delete_nor_overwrite_backups(lab, ops, backed_up):

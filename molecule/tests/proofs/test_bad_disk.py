@@ -6,9 +6,9 @@ import pytest
 
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.faults import DATA, health
-from tests.support.lab.regions import until
 from tests.support.lab.rotations import load
 from tests.support.lab.watched import MONITORS, query
+from tests.support.waiting import wait_on_lab
 
 HOST, STANDBY, NODE = "lab-b1", "lab-dr1", "db_g2"
 SNAPSHOT = "/var/tmp/db_g2.snapshot"
@@ -65,24 +65,24 @@ def test_a_reverted_node_serves_nothing_wrong_raises_its_alert_and_is_repaired_w
     new = {altered: "balance=1000", replaced: "new", deleted: None}
     for key, value in old.items():
         client.post(f"{url}/{key}", data=value, timeout=10).raise_for_status()
-    until("the node has the old values", 30, lambda: holds(lab, HOST, old))
+    wait_on_lab("the node has the old values", lambda: holds(lab, HOST, old), 30)
 
     # The node's own zone gets no load, because its AP clients do lose the writes that only this disk had.
     with load(lab, without=lab.hosts[HOST]["zone"]):
         host.check_output(TAKE_SNAPSHOT)
-        until("the intact node is verified", 120, lambda: is_verified(lab))
+        wait_on_lab("the intact node is verified", lambda: is_verified(lab), 120)
         assert f"NodeDamaged {NODE}" not in health(lab, HOST)
         for key in (replaced, unread):
             client.post(f"{url}/{key}", data="new", timeout=10).raise_for_status()
         client.delete(f"{url}/{deleted}", timeout=10).raise_for_status()
 
         host.check_output(REVERT)
-        until("the reverted node is verified", 120, lambda: assert_reads(lab, new) or is_verified(lab))
+        wait_on_lab("the reverted node is verified", lambda: assert_reads(lab, new) or is_verified(lab), 120)
         assert holds(lab, HOST, new | {unread: "new"})
 
-        until("the alert fires", 180, lambda: query(lab, MONITORS[0], ALERT))
+        wait_on_lab("the alert fires", lambda: query(lab, MONITORS[0], ALERT), 180)
         host.check_output(health(lab, HOST)[f"NodeDamaged {NODE}"]["next"])
         assert_reads(lab, new)
 
-    until("the replica has the right data", 120, lambda: holds(lab, STANDBY, new | {unread: "new"}))
-    until("the alert ends", 180, lambda: not query(lab, MONITORS[0], ALERT))
+    wait_on_lab("the replica has the right data", lambda: holds(lab, STANDBY, new | {unread: "new"}), 120)
+    wait_on_lab("the alert ends", lambda: not query(lab, MONITORS[0], ALERT), 180)

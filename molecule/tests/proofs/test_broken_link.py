@@ -6,7 +6,7 @@ import re
 
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.faults import is_healthy
-from tests.support.lab.regions import until
+from tests.support.waiting import wait_on_lab
 
 
 @contextlib.contextmanager
@@ -24,7 +24,7 @@ def dropping(lab, peers: list[str], packets: str = ""):
     finally:
         lab.host("lab-b1").check_output("nft delete table inet broken_link")
     wait_until_ready(lab)
-    until("the link is healthy", 120, lambda: is_healthy(lab, "lab-a1"))
+    wait_on_lab("the link is healthy", lambda: is_healthy(lab, "lab-a1"), 120)
 
 
 def assert_link_leads(lab, fault: str, consequences: set[str]) -> None:

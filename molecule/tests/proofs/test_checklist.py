@@ -9,9 +9,10 @@ import pytest
 from tests.support import ROOT
 from tests.support.advisories import install_scanner, write_database
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
-from tests.support.lab.regions import EVIDENCE, last_answer
+from tests.support.lab.regions import EVIDENCE
 from tests.support.lab.watched import query
 from tests.support.programs import succeeded
+from tests.support.waiting import last_answer
 
 #: Substitutions that adapt the checklist's commands to the lab. `holdfast health` may exit with 3, for warnings such as DrillOverdue.
 ON_THE_LAB = {

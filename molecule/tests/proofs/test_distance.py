@@ -18,7 +18,8 @@ from holdfast_client import OutcomeUnknown
 from tests.support.lab.access import PORTS
 from tests.support.lab.applications import TIMEOUT_SECONDS, holdfast_client, running
 from tests.support.lab.clients import wait_until_ready
-from tests.support.lab.regions import assert_passed, runbook, set_delay, until
+from tests.support.lab.regions import assert_passed, runbook, set_delay
+from tests.support.waiting import wait_on_lab
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
 #: Drill options with a low request rate. The drill's default of 100 writes a second, plus 30 from the applications, would
@@ -53,7 +54,7 @@ def applications(lab):
 
 def wait_until_served(applications) -> None:
     now = time.time()
-    until("every application is served", 60, lambda: all(application.acknowledged(now) for application in applications))
+    wait_on_lab("every application is served", lambda: all(application.acknowledged(now) for application in applications), 60)
 
 
 def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float | None:
@@ -99,7 +100,7 @@ def drill(lab, applications, name: str, to: str, follow_seconds: float, **option
 def test_applications_follow_a_failover_and_the_switchover_back(lab, applications, fault, by):
     assert round_trip_ms(lab, "lab-dr1") >= ROUND_TRIP_MS
     switch = f"holdfast region auto {'on' if by else 'off'}"
-    until(switch, 90, lambda: lab.host("lab-a1").run(switch).rc == 0)
+    wait_on_lab(switch, lambda: lab.host("lab-a1").run(switch).rc == 0, 90)
     since = time.time()
 
     # After a power loss, a client with a cached DNS answer times out on each of east's three addresses in turn.

@@ -6,9 +6,9 @@ import pytest
 
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.faults import FAULTS, apply_fix, is_healthy, wait_for_finding
-from tests.support.lab.regions import until
 from tests.support.lab.rotations import load
 from tests.support.lab.watched import MONITORS, query
+from tests.support.waiting import wait_on_lab
 
 CRITICAL = 'ALERTS{alertstate="firing", severity="critical"}'
 
@@ -21,22 +21,22 @@ def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
         return bool(fault.alert and query(lab, MONITORS[0], f'ALERTS{{alertname="{fault.alert}", alertstate="firing"}}'))
 
     wait_until_ready(lab)
-    until("no such alert", 300, lambda: not fires())
+    wait_on_lab("no such alert", lambda: not fires(), 300)
     try:
         with load(lab, fault.zone, lost=2):
             started = time.monotonic()
             fault.inject(lab)
-            until(fault.alert, 300, lambda: fires() or not fault.alert)
+            wait_on_lab(fault.alert, lambda: fires() or not fault.alert, 300)
             alerted = time.monotonic()
             paged = query(lab, MONITORS[0], CRITICAL)
             assert bool(paged) == fault.pages, paged
             apply_fix(lab, fault, wait_for_finding(lab, fault))
-            until("nothing is wrong", 120, lambda: is_healthy(lab, fault.host))
+            wait_on_lab("nothing is wrong", lambda: is_healthy(lab, fault.host), 120)
             fixed = time.monotonic()
     finally:
         if fault.cleanup:
             fault.cleanup(lab)
-    until("the alert ends", 300, lambda: not fires())
+    wait_on_lab("the alert ends", lambda: not fires(), 300)
     ended = time.monotonic()
     print(f"{fault.name}: alert after {alerted - started:.0f} s, fixed {fixed - alerted:.0f} s later, ended after {ended - fixed:.0f} s")
 

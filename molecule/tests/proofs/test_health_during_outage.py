@@ -7,7 +7,8 @@ import threading
 import time
 
 from tests.support.lab.clients import wait_until_ready
-from tests.support.lab.regions import region_status, runbook, start_hosts, until
+from tests.support.lab.regions import region_status, runbook, start_hosts
+from tests.support.waiting import wait_on_lab
 
 #: The target response time, plus a second for SSH.
 WITHIN_SEC = 5 + 1
@@ -60,4 +61,4 @@ def test_health_reports_the_running_runbook_during_failover_and_failback(lab):
     }
     assert {"dr_failover", "dr_failback"} <= working, working
     assert statistics.median(durations) < WITHIN_SEC, "health must usually stay fast while a runbook runs"
-    until("east serves again", 60, lambda: region_status(lab, "lab-a1")["nodes"]["db_g1"]["state"] == "member")
+    wait_on_lab("east serves again", lambda: region_status(lab, "lab-a1")["nodes"]["db_g1"]["state"] == "member", 60)

@@ -16,8 +16,9 @@ from holdfast_client import OutcomeUnknown
 from tests.support import ROOT
 from tests.support.lab.access import Lab
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_until_ready
-from tests.support.lab.regions import start_hosts, switch_to, until, west
+from tests.support.lab.regions import start_hosts, switch_to, west
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 #: A turn lasts two seconds, or for as long as the file `hold` exists.
 TURN = """
@@ -64,7 +65,7 @@ class Workload:
 
     def until(self, what: str, condition) -> None:
         """Wait for `condition`, but fail at once if a client has failed."""
-        until(what, 120, lambda: any(task.result() for task in self.tasks if task.done()) or condition())
+        wait_on_lab(what, lambda: any(task.result() for task in self.tasks if task.done()) or condition(), 120)
 
     def progresses(self) -> None:
         turns, written = self.turns, self.written

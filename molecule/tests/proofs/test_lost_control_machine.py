@@ -12,8 +12,9 @@ from tests.support import ROOT
 from tests.support.lab.applications import running
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
 from tests.support.lab.faults import ANSIBLE
-from tests.support.lab.regions import assert_passed, region_status, runbook, set_delay, until
+from tests.support.lab.regions import assert_passed, region_status, runbook, set_delay
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"
@@ -40,7 +41,7 @@ def active_and_standby(lab):
 
 def assert_served_without_loss(lab, applications, since):
     now = time.time()
-    until("every application is served", 60, lambda: all(one.acknowledged(now) for one in applications))
+    wait_on_lab("every application is served", lambda: all(one.acknowledged(now) for one in applications), 60)
     address = lab.hosts[HOST[active_and_standby(lab)[0]]]["address"]
     assert not [write for one in applications for write in one.missing(lab, address, since)]
     downtimes = {one.name: round(one.downtime(since), 1) for one in applications}

@@ -14,8 +14,9 @@ import pytest
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
 from tests.support.lab.measured import hosts_first
-from tests.support.lab.regions import runbook, until
+from tests.support.lab.regions import runbook
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 FIRST, SECOND, LAST = "lab-a1", "lab-b1", "lab-c1"
 FIREWALL = ("playbooks/hosts.yml", "--tags=firewall")
@@ -159,7 +160,7 @@ def test_a_deployment_excludes_others_and_stops_for_a_failover(lab, tmp_path):
     with log.open("w") as output:
         options = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, "start_new_session": True}
         run = subprocess.Popen([ROOT / ".venv/bin/ansible-playbook", *APP], cwd=ROOT, env=USERS_ENVIRONMENT, **options)
-    until("the deployment has checked the zones", 180, lambda: "PLAY [Detect the data format]" in log.read_text())
+    wait_on_lab("the deployment has checked the zones", lambda: "PLAY [Detect the data format]" in log.read_text(), 180)
     os.kill(run.pid, signal.SIGSTOP)
     try:
         holder = json.loads(on(FIRST, "cat /etc/holdfast/deployment.lock"))["holder"]

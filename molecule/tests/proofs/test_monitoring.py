@@ -7,8 +7,8 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import play, wait_until_ready
-from tests.support.lab.regions import last_answer
 from tests.support.lab.watched import MONITORS, alerts, query
+from tests.support.waiting import last_answer
 
 #: Runs on a host: requests each (client certificate, address, port, path), and prints a line with the status and body.
 SCRAPE_SCRIPT = """

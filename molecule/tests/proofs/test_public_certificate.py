@@ -18,11 +18,11 @@ import pytest
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.lab.clients import play, wait_until_ready
-from tests.support.lab.regions import until
 from tests.support.lab.rotations import load, runbook
 from tests.support.lab.watched import query
 from tests.support.local_servers import listens
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 PORT, ADMIN_PORT, NAMES = 14000, 15000, ("cp.holdfast.test", "ap.holdfast.test")
 PLAYBOOKS = (["playbooks/hosts.yml"], ["playbooks/zones.yml", "--tags", "edge"], ["playbooks/names.yml"], ["playbooks/monitoring.yml"])
@@ -44,7 +44,7 @@ def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
     command = [ROOT / ".venv/bin/pebble", "-config", "pebble.json", "-dnsserver", f"{name_server}:53"]
     with subprocess.Popen(command, cwd=place, env=os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}) as process:
         try:
-            until("pebble listens", 30, lambda: listens(ADMIN_PORT, address))
+            wait_on_lab("pebble listens", lambda: listens(ADMIN_PORT, address), 30)
             tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=pem(authority.certificate)))
             root = urllib.request.build_opener(tls, urllib.request.ProxyHandler({})).open(f"https://{address}:{ADMIN_PORT}/roots/0").read()
             own = "".join(path.read_text() for path in ROOT.glob(".lab/extra_ca.pem"))
@@ -77,12 +77,12 @@ def test_clients_need_no_private_ca(lab, pebble):
     with load(lab):
         deploy(variables)
         try:
-            until("the order", 120, lambda: orderer.file("/var/lib/holdfast-acme/chain.pem").exists)
+            wait_on_lab("the order", lambda: orderer.file("/var/lib/holdfast-acme/chain.pem").exists, 120)
         finally:
             print(orderer.check_output("journalctl -u holdfast-acme -n 40 --no-pager"))
-        until("every edge has it", 400, lambda: trusting(lab, root) == list("abcd"))
+        wait_on_lab("every edge has it", lambda: trusting(lab, root) == list("abcd"), 400)
     assert set(re.findall(r"changed=(\d+)", deploy(variables))) == {"0"}
-    until("it is monitored", 120, lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4)
+    wait_on_lab("it is monitored", lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4, 120)
 
 
 def test_runbooks_trust_the_acme_certificate_and_rotation_keeps_it(lab, pebble):

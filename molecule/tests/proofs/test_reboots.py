@@ -11,8 +11,8 @@ import pytest
 from tests.support import ROOT
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.measured import measured
-from tests.support.lab.regions import until
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 HOST, ZONES = "lab-c1", {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
 APT = "DEBIAN_FRONTEND=noninteractive apt-get --yes --no-install-recommends"
@@ -36,7 +36,7 @@ def state(unit):
 
 
 def wait_for_boot():
-    until("Docker has started the containers", 180, lambda: state("holdfast-drain") == "active")
+    wait_on_lab("Docker has started the containers", lambda: state("holdfast-drain") == "active", 180)
 
 
 def reboot():
@@ -85,7 +85,7 @@ def test_logs_are_readable_after_a_power_cut(lab):
     wait_for_boot()
     wait_until_ready(lab)
     on(HOST, "docker logs --tail 200 db_g3")
-    until("the node's log shows its new start", 60, lambda: int(on(HOST, starts)) > before)
+    wait_on_lab("the node's log shows its new start", lambda: int(on(HOST, starts)) > before, 60)
     assert all(json.loads(line) for line in on(HOST, f"cat {logs[1]}").splitlines())
     assert on(HOST, "journalctl --unit holdfast-boot --invocation 0 | grep -c 'damaged bytes'") == "2"
 
@@ -95,11 +95,11 @@ def test_instances_outlast_nodes_that_start_late(lab):
     try:
         on(HOST, "docker restart --time 0 app_cp_1")
         restarts = "docker inspect --format '{{.RestartCount}}' app_cp_1"
-        until("the instance has given up twice", 120, lambda: int(on(HOST, restarts)) >= 2)
+        wait_on_lab("the instance has given up twice", lambda: int(on(HOST, restarts)) >= 2, 120)
     finally:
         in_all_zones("docker start NODE")
     probe = r"exec 3<>/dev/tcp/127.0.0.1/8000 && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3"
-    until("the instance is ready", 120, lambda: " 200 " in on(HOST, f'docker exec app_cp_1 bash -c "{probe}" || true'))
+    wait_on_lab("the instance is ready", lambda: " 200 " in on(HOST, f'docker exec app_cp_1 bash -c "{probe}" || true'), 120)
     wait_until_ready(lab)
 
 
@@ -120,7 +120,7 @@ def test_nodes_wait_for_the_clock_but_not_for_ever(lab, start_time_server):
         return int(on(HOST, "journalctl --unit holdfast-boot --invocation 0 | grep -c try: || true"))
 
     reboot()
-    until("the host waits for the clock", 120, lambda: state("holdfast-boot") == "activating" and tries() >= 2)
+    wait_on_lab("the host waits for the clock", lambda: state("holdfast-boot") == "activating" and tries() >= 2, 120)
     assert state("docker") == "inactive"
     start_time_server()
     wait_for_boot()

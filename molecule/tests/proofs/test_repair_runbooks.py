@@ -9,8 +9,9 @@ import pytest
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
 from tests.support.lab.faults import health
-from tests.support.lab.regions import region_status, runbook, start_hosts, until
+from tests.support.lab.regions import region_status, runbook, start_hosts
 from tests.support.lab.rotations import load
+from tests.support.waiting import wait_on_lab
 
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
 
@@ -45,14 +46,14 @@ def test_heal_data_repairs_inconsistent_keys(lab):
     key, client = f"differs-{uuid.uuid4()}", lab.client()
     for mode in ("cp", "ap"):
         client.post(f"{lab.edges[0][mode]}/write/{key}", data="right", timeout=5).raise_for_status()
-    until("each node has both", 30, lambda: all(redis(lab, name, f"exists cp:{key} ap:{key}") == "2" for name in EAST))
+    wait_on_lab("each node has both", lambda: all(redis(lab, name, f"exists cp:{key} ap:{key}") == "2" for name in EAST), 30)
     redis(lab, "lab-b1", f"hset ap:{key} v wrong")
     redis(lab, "lab-c1", f"del cp:{key}")
     compare = lab.host("lab-a1")
-    until(
+    wait_on_lab(
         "the differences no longer count as replication lag",
-        60,
         lambda: json.loads(compare.run("holdfast compare --json").stdout)["differ"] == 2,
+        60,
     )
     with load(lab):
         output = passed("heal_data", confirm="east")
@@ -93,7 +94,7 @@ def test_find_slow_distinguishes_a_slow_disk_from_a_slow_link(lab, part):
     finally:
         host.check_output(undo)
     assert found in output, output[-6000:]
-    until("it is no longer reported", 120, lambda: found not in passed("find_slow"))
+    wait_on_lab("it is no longer reported", lambda: found not in passed("find_slow"), 120)
 
 
 def test_slow_node_is_identified_stopped_and_restarted(lab):
@@ -129,8 +130,8 @@ def test_open_region_restores_service_after_a_total_power_loss(lab):
     lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data="there", timeout=5).raise_for_status()
     docker("kill", *EAST, "lab-dr1")
     docker("start", *EAST)
-    until("east's hosts have booted", 180, lambda: all(map(has_booted, EAST)))
-    until("health says so", 120, lambda: "NoRegionServes" in health(lab, "lab-a1"))
+    wait_on_lab("east's hosts have booted", lambda: all(map(has_booted, EAST)), 180)
+    wait_on_lab("health says so", lambda: "NoRegionServes" in health(lab, "lab-a1"), 120)
     assert "runbooks/open_region.yml" in health(lab, "lab-a1")["NoRegionServes"]["next"]
     done, _ = runbook("open_region", to="east", confirm="east")
     assert done.returncode != 0 and "-e accept_unfenced=west" in " ".join(done.stdout.split()), done.stdout[-3000:]
@@ -138,7 +139,7 @@ def test_open_region_restores_service_after_a_total_power_loss(lab):
     wait_until_ready(lab)
     assert lab.client("read").get(f"{lab.edges[1]['cp']}/read/{key}", timeout=5).json()["value"] == "there"
     start_hosts(lab)
-    until("west follows again", 180, lambda: roles(lab) == ["replica"])
+    wait_on_lab("west follows again", lambda: roles(lab) == ["replica"], 180)
 
 
 def test_site_alone_restores_a_host_that_was_replaced_by_an_empty_one(lab):

@@ -15,9 +15,10 @@ import pytest
 
 from tests.support.lab.backed_up import ACCESS, write_and_back_up
 from tests.support.lab.clients import play, wait_until_ready
-from tests.support.lab.regions import EVIDENCE, region_status, runbook, until
+from tests.support.lab.regions import EVIDENCE, region_status, runbook
 from tests.support.lab.rotations import killed
 from tests.support.lab.watched import no_new_alerts
+from tests.support.waiting import wait_on_lab
 
 NODE = {"host": "lab-a1", "node": "db_g1", "confirm": "db_g1"}
 DATA = "/srv/holdfast/redis"
@@ -260,7 +261,7 @@ def test_restore_is_refused_if_the_other_nodes_have_no_quorum(lab, host):
         other.check_output("docker start db_g2")
     assert done.returncode != 0 and "Without db_g1 the region has no quorum" in " ".join(done.stdout.split())
     assert host_state(host) == before
-    until("db_g2 votes again", 60, lambda: region_status(lab, "lab-c1")["nodes"]["db_g2"].get("state") == "member")
+    wait_on_lab("db_g2 votes again", lambda: region_status(lab, "lab-c1")["nodes"]["db_g2"].get("state") == "member", 60)
 
 
 def test_region_is_healthy_after_all_restores(lab, backed_up):

@@ -12,8 +12,9 @@ import pytest
 
 from tests.support.lab.backed_up import back_up, write_and_back_up
 from tests.support.lab.clients import wait_until_ready
-from tests.support.lab.regions import region_status, runbook, until
+from tests.support.lab.regions import region_status, runbook
 from tests.support.lab.rotations import killed
+from tests.support.waiting import wait_on_lab
 
 DATA = "/srv/holdfast/redis"
 EAST = ["lab-a1", "lab-b1", "lab-c1"]
@@ -50,13 +51,13 @@ def restore_point(lab):
     write_and_back_up(lab)
     key = f"restored-{uuid.uuid4()}"
     write(lab, key, "first")
-    until("every edge has it", 30, lambda: read(lab, key) == {"first"})
+    wait_on_lab("every edge has it", lambda: read(lab, key) == {"first"}, 30)
     time.sleep(2)
     between = int(time.time())
     time.sleep(2)
     write(lab, key, "second")
     write(lab, f"{key}-new", "second")
-    until("every edge has it", 30, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
+    wait_on_lab("every edge has it", lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"}, 30)
     back_up(lab, EAST)
     yield key, iso_time(between)
     for name in EAST:
@@ -135,7 +136,7 @@ def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_poin
     done, record = runbook("restore_region", to=to, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)
-    until("every edge has the restored value", 60, lambda: read(lab, key) == {"first"})
+    wait_on_lab("every edge has the restored value", lambda: read(lab, key) == {"first"}, 60)
     assert read(lab, f"{key}-new") == {"not_found"}
     later = write(lab, key, "third")
     assert all(later[mode] > newest[mode] for mode in later), "versions must keep increasing"
@@ -152,11 +153,11 @@ def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_poin
     done, record = runbook("restore_region", undo=run, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)
-    until("the undone writes are back", 60, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
+    wait_on_lab("the undone writes are back", lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"}, 60)
     assert all(write(lab, key, "fourth")[mode] > later[mode] for mode in later)
 
 
 def test_region_is_healthy_after_all_restores(lab, restore_point):
     wait_until_ready(lab)
-    until("settled", 120, lambda: {n["state"] for n in region_status(lab, "lab-a1")["nodes"].values()} == {"member"})
+    wait_on_lab("settled", lambda: {n["state"] for n in region_status(lab, "lab-a1")["nodes"].values()} == {"member"}, 120)
     assert {p["link"] for p in region_status(lab, "lab-a1")["peers"].values()} == {"up"}

@@ -11,8 +11,9 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from tests.support.lab.clients import play, wait_until_ready
-from tests.support.lab.regions import region_status, runbook, switch_to, until
+from tests.support.lab.regions import region_status, runbook, switch_to
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 #: Inject faults on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"
@@ -71,7 +72,7 @@ def broken(lab, faults):
             run(host, inject)
             repairs.callback(run, host, repair)
         yield
-    until("all nodes answer", 60, lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()))
+    wait_on_lab("all nodes answer", lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()), 60)
 
 
 def passed(done):
@@ -94,7 +95,7 @@ def gets_through(lab, faults, name, *options, **arguments):
             if faults == "host":  # refusing is correct: with one host down, restoring a second node would leave no quorum
                 return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
             lab.host(FIRST).check_output(advice)
-            until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))
+            wait_on_lab("the node votes", lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"), 60)
         done, _ = runbook(name, *options, **arguments)
     assert passed(done), done.stdout[-3000:]
     return print(f"RESULT {name}, {faults}: {advice} ({seconds:.0f} s)")
@@ -105,7 +106,7 @@ def restore_point(lab):
     wait_until_ready(lab)
     lab.client().put(f"{lab.edges[0]['cp']}/v1/kv/second-fault", data="v", timeout=5).raise_for_status()
     point = int(time.time()) + 1
-    until("the restore point has passed", 5, lambda: time.time() > point + 1)
+    wait_on_lab("the restore point has passed", lambda: time.time() > point + 1, 5)
     for number, name in enumerate(lab.serving, 1):
         lab.host(name).check_output(f"systemctl start holdfast-backup@db_g{number}")
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(point))

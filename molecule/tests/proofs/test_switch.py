@@ -19,9 +19,10 @@ from tests.support.lab.access import Lab
 from tests.support.lab.backed_up import take_restore_point, with_nodes
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from tests.support.lab.measured import measured
-from tests.support.lab.regions import until
 from tests.support.lab.stored import Stored
 from tests.support.programs import succeeded
+from tests.support.releases import export
+from tests.support.waiting import wait_on_lab
 
 #: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions and tokens.
 RELEASED = "f06a5c5"
@@ -53,10 +54,7 @@ def released(tmp_path_factory):
     if (root / ".lab").exists():
         yield Released(root)
         return
-    packed = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True)
-    assert packed.returncode == 0, f"this checkout does not have the commit {RELEASED}: fetch the whole history"
-    root.mkdir(exist_ok=True)
-    subprocess.run(["tar", "--extract", "--directory", root], input=packed.stdout, check=True)
+    export(RELEASED, root)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     succeeded(subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
     yield Released(root)
@@ -131,7 +129,9 @@ class TestSwitch:
         log = tmp_path / "interrupted.log"
         with measured(lab, tmp_path), log.open("w") as output:
             run = subprocess.Popen(command, cwd=ROOT, env=USERS_ENVIRONMENT | {"PYTHONUNBUFFERED": "1"}, stdout=output, stderr=output)
-            until("the first zone has switched", 600, lambda: run.poll() is not None or "Wait for them to be ready" in log.read_text())
+            wait_on_lab(
+                "the first zone has switched", lambda: run.poll() is not None or "Wait for them to be ready" in log.read_text(), 600
+            )
             assert run.poll() is None, log.read_text()[-4000:]
             run.send_signal(signal.SIGINT)
             run.wait(timeout=120)

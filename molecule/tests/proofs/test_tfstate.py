@@ -15,10 +15,11 @@ from tests.support.lab.access import PORTS, Lab
 from tests.support.lab.applications import lab_dns
 from tests.support.lab.backed_up import back_up, take_restore_point
 from tests.support.lab.clients import play, wait_until_ready
-from tests.support.lab.regions import runbook, start_hosts, switch_to, until
+from tests.support.lab.regions import runbook, start_hosts, switch_to
 from tests.support.programs import succeeded
 from tests.support.tfstate_project import NAME, installed
 from tests.support.tfstate_steps import Steps
+from tests.support.waiting import wait_on_lab
 
 
 class LabSite:
@@ -47,7 +48,7 @@ class LabSite:
 
         with self.lab.client(None) as client, ThreadPoolExecutor(1) as pool:
             switch = pool.submit(switch_to, self.lab, "west")
-            until("east is fenced", 600, lambda: switch.done() or not east_serves())
+            wait_on_lab("east is fenced", lambda: switch.done() or not east_serves(), 600)
             yield
             switch.result()
         switch_to(self.lab, "east")

@@ -15,9 +15,9 @@ from holdfast_client import Refused
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client
 from tests.support.lab.measured import measured
-from tests.support.lab.regions import until
 from tests.support.lab.watched import query
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 STANDBY = "lab-dr1"
 
@@ -107,8 +107,8 @@ def test_a_host_that_misses_a_revocation_is_named_and_raises_an_alert(lab):
         done = deploy("tokens", "-e", json.dumps(closed_port))
         assert done.returncode != 0 and f"{missed} may" in done.stdout, done.stdout
         assert statuses(lab, leaked, lab.serving[0], STANDBY) == {401} and 401 not in statuses(lab, leaked, missed)
-        until("the alert names only that host", 90, lambda: alerted() == [missed])
+        wait_on_lab("the alert names only that host", lambda: alerted() == [missed], 90)
     finally:
         timed("tokens")
     assert statuses(lab, leaked, missed) == {401}
-    until("the alert ends", 90, lambda: not alerted())
+    wait_on_lab("the alert ends", lambda: not alerted(), 90)

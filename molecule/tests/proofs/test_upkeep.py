@@ -12,9 +12,10 @@ import yaml
 from tests.support import ROOT
 from tests.support.lab.backed_up import back_up, with_nodes
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
-from tests.support.lab.regions import runbook, until
+from tests.support.lab.regions import runbook
 from tests.support.lab.rotations import load
 from tests.support.lab.watched import query
+from tests.support.waiting import wait_on_lab
 
 BUILDS, LOCK, BEFORE = "lab-ops1", ROOT / ".lab/images.lock.yml", ROOT / ".lab/outdated-images.yml"
 IMAGES = ("app", "edge", "redis_node")
@@ -65,7 +66,7 @@ def test_outdated_images_and_a_pending_reboot_raise_their_alerts(lab):
         assert outdated(host) == set(IMAGES)
         backdate = shlex.quote(r's/"(since|reboot|started)": [0-9.]+/"\1": 1000000000/g')
         host.check_output(f"sed -i -E {backdate} {STATE}; systemctl start holdfast-updates")
-        until("the alerts are raised", 120, lambda: raised(lab, "ImageUpdatesPending") and raised(lab, "RebootPending"))
+        wait_on_lab("the alerts are raised", lambda: raised(lab, "ImageUpdatesPending") and raised(lab, "RebootPending"), 120)
     finally:
         host.check_output("rm /run/reboot-required")
 
@@ -84,8 +85,8 @@ def test_upkeep_changes_nothing_while_a_node_is_down(lab):
 def test_upkeep_replaces_the_images_and_no_request_fails(lab):
     wait_until_ready(lab)
     back_up(lab, with_nodes(lab))  # a backup that failed while a node was down would raise an alert minutes later
-    until(
-        "only reminders are left", 900, lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout)
+    wait_on_lab(
+        "only reminders are left", lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout), 900
     )
     with load(lab):
         done = deploy("upkeep")
@@ -101,7 +102,7 @@ def test_upkeep_replaces_the_images_and_no_request_fails(lab):
         assert (lab.host(BUILDS).run("docker pull %s", image).rc == 0) == pulls, image
     assert outdated(lab.host("lab-a1")) == set()
     alerts = ("ImageUpdatesPending", "RebootPending", "UpkeepOverdue")
-    until("the alerts have resolved", 120, lambda: not any(raised(lab, alert) for alert in alerts))
+    wait_on_lab("the alerts have resolved", lambda: not any(raised(lab, alert) for alert in alerts), 120)
     assert any("upkeep" in line for line in query(lab, BUILDS, "holdfast_upkeep_last_success_timestamp_seconds"))
 
 

@@ -13,8 +13,9 @@ import yaml
 from tests.support import ROOT
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.measured import measured
-from tests.support.lab.regions import runbook, start_hosts, until
+from tests.support.lab.regions import runbook, start_hosts
 from tests.support.lab.rotations import load
+from tests.support.waiting import wait_on_lab
 
 BUILDS, FIRST = "lab-ops1", "lab-a1"
 #: Dockerfile lines that derive test versions from the running image.
@@ -128,7 +129,7 @@ def test_deploy_locks_out_a_second_operator_and_rolls_back_when_a_host_dies(lab,
     first = "docker ps --quiet --filter label=io.holdfast.test=interrupted"
     with ThreadPoolExecutor() as pool:
         running = pool.submit(runbook, "deploy")
-        until("the first zone gets it", 600, lambda: running.done() or lab.host(FIRST).check_output(first))
+        wait_on_lab("the first zone gets it", lambda: running.done() or lab.host(FIRST).check_output(first), 600)
         second, _ = runbook("roll_back", to="previous")
         subprocess.run(["docker", "kill", "lab-c1"], check=True, capture_output=True)
         done, record = running.result()

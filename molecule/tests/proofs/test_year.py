@@ -15,10 +15,11 @@ from cryptography import x509
 from tests.support.lab.backed_up import nodes, with_nodes
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.pager import Pager
-from tests.support.lab.regions import start_hosts, until
+from tests.support.lab.regions import start_hosts
 from tests.support.lab.rotations import load
 from tests.support.lab.watched import ACCESS, query
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_on_lab
 
 LIFETIME, RENEW_BEFORE = 240, 150
 #: host_networks includes the admin network, so that this machine can read the registry's certificate even after that host reboots.
@@ -53,7 +54,7 @@ def issue(lab, short: bool, **variables: object) -> None:
     succeeded(play("playbooks/hosts.yml", "--tags", "pki", variables=SETTINGS | (SHORT if short else {}) | variables))
     least, most = (30, LIFETIME) if short else (86400, 91 * 86400)
     for name in lab.hosts:
-        until(f"{name} presents its new certificate", 360, lambda name=name: least < expiry(lab, name) - time.time() <= most)
+        wait_on_lab(f"{name} presents its new certificate", lambda name=name: least < expiry(lab, name) - time.time() <= most, 360)
     wait_until_ready(lab)
 
 
@@ -65,7 +66,7 @@ def pager(lab) -> Iterator[Pager]:
     with Pager(lab.hosts[LOST]["address"].rpartition(".")[0] + ".1") as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         succeeded(play("playbooks/site.yml", variables=SETTINGS | server.variables))
-        until("a heartbeat", 180, lambda: server.last_heartbeat)
+        wait_on_lab("a heartbeat", lambda: server.last_heartbeat, 180)
         yield server
         server.shutdown()
 
@@ -114,7 +115,7 @@ class NewConnections(threading.Thread):
 
     def wait_for(self, what: str, seconds: float, condition) -> None:
         step(f"waiting for: {what}")
-        until(what, seconds, lambda: self.failed or condition())
+        wait_on_lab(what, lambda: self.failed or condition(), seconds)
         assert not self.failed, self.failed[:3]
 
     def renewals(self) -> int:
@@ -202,6 +203,6 @@ def test_service_fails_when_renewal_is_disabled(lab, pager):
         simulate_year(lab, pager)
     print(failure.value)
     assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), "the failure was not caused by expired certificates"
-    until("the certificate expires", 60, lambda: expiry(lab, STEADY[0]) < time.time() - 1)
+    wait_on_lab("the certificate expires", lambda: expiry(lab, STEADY[0]) < time.time() - 1, 60)
     with pytest.raises(OSError, match="certificate has expired"):
         lab.client().get(f"{lab.edges[0]['cp']}/health", timeout=10)

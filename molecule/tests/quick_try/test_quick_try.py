@@ -1,9 +1,10 @@
 """The Compose quick start. It listens only on loopback, so the tests run curl on the host where it is installed."""
 
 import json
-import time
 
 import pytest
+
+from tests.support.waiting import last_answer
 
 PORTS = {"cp": 5001, "ap": 5002}
 
@@ -60,8 +61,6 @@ def test_cp_tolerates_one_lost_node_and_refuses_writes_with_two(ops):
         assert status == 503 and response["error"]["code"] == "no_quorum", response
     finally:
         ops.check_output(f"{compose} up -d --no-build --wait --wait-timeout 60")
-    end = time.monotonic() + 60
-    while (result := curl(ops, "READ_TOKEN", f"{base}/read/loss"))[0] != 200:
-        assert time.monotonic() < end, result  # both nodes' circuit breakers stay open for two more seconds
-        time.sleep(0.5)
-    assert result[1]["value"] == "one", result
+    # Both nodes' circuit breakers stay open for two more seconds.
+    result = last_answer(60, lambda: curl(ops, "READ_TOKEN", f"{base}/read/loss"), lambda got: got[0] == 200, pause=0.5)
+    assert result[0] == 200 and result[1]["value"] == "one", result

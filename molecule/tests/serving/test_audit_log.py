@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from tests.support.lab.audit_log import wait_for
 from tests.support.lab.clients import wait_until_local
+from tests.support.waiting import wait_on_lab
 
 FILE = "/var/log/holdfast/audit.jsonl"
 
@@ -65,16 +65,16 @@ def test_accepted_and_refused_logins_are_logged(lab, host_name, tmp_path):
     stranger = f"stranger-{uuid.uuid4().hex[:8]}"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "key"], check=True)
     assert ssh_login(lab, host_name, stranger, str(tmp_path / "key")) == 255
-    (entry, *_) = wait_for(lambda: entries(lab, host_name, stranger, event="SSH_REFUSED", host=host_name))
+    (entry, *_) = wait_on_lab("the audit entry", lambda: entries(lab, host_name, stranger, event="SSH_REFUSED", host=host_name), 10)
     assert entry["source"].startswith("sshd")
     started = now()
     assert ssh_login(lab, host_name, "admin", lab.data["ssh"]["key_file"]) == 0
-    wait_for(lambda: since(started, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")))
+    wait_on_lab("the audit entry", lambda: since(started, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")), 10)
 
 
 def test_sudo_commands_are_logged(lab, host_name):
     suffix = sudo(lab, host_name)
-    assert len(wait_for(lambda: sudo_entries(lab, host_name, suffix))) == 1
+    assert len(wait_on_lab("the audit entry", lambda: sudo_entries(lab, host_name, suffix), 10)) == 1
 
 
 def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
@@ -91,7 +91,7 @@ def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
     def new() -> list[dict]:
         return since(started, entries(lab, name, source="service", mode=mode))
 
-    found = wait_for(lambda: seen if len(seen := new()) >= 2 else [])
+    found = wait_on_lab("the audit entry", lambda: seen if len(seen := new()) >= 2 else [], 10)
     assert {(entry["event"], entry["http_status"]) for entry in found} == {("AUTHENTICATION_FAILURE", 401), ("AUTHORIZATION_FAILURE", 403)}
     text = lab.host(name).file(FILE).content_string
     assert token not in text and value not in text
@@ -106,7 +106,7 @@ def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an
     assert (file.user, file.group, file.mode) == ("root", "adm", 0o640)
     assert host.file("/var/log/holdfast").mode == 0o750
     first = sudo(lab, serving_name)
-    wait_for(lambda: sudo_entries(lab, serving_name, first))
+    wait_on_lab("the audit entry", lambda: sudo_entries(lab, serving_name, first), 10)
     host.check_output("systemctl stop syslog.socket rsyslog")
     try:
         missed = sudo(lab, serving_name)
@@ -114,10 +114,10 @@ def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an
         assert not sudo_entries(lab, serving_name, missed), "precondition: nothing may be logged while rsyslog is down"
     finally:
         host.check_output("systemctl start syslog.socket rsyslog")
-    wait_for(lambda: sudo_entries(lab, serving_name, missed))
+    wait_on_lab("the audit entry", lambda: sudo_entries(lab, serving_name, missed), 10)
     host.check_output("logrotate --force /etc/logrotate.d/holdfast")
     later = sudo(lab, serving_name)
-    wait_for(lambda: sudo_entries(lab, serving_name, later))
+    wait_on_lab("the audit entry", lambda: sudo_entries(lab, serving_name, later), 10)
     assert not sudo_entries(lab, serving_name, missed), "the file was not rotated"
     kept = host.check_output("ls -t /var/log/holdfast | grep -v 'audit.jsonl$' | head -1")
     assert missed.split()[-1] in host.check_output(f"zcat -f /var/log/holdfast/{kept}")

@@ -8,7 +8,7 @@ import pytest
 import requests
 
 from tests.support.lab.clients import wait_until_local
-from tests.support.lab.regions import last_answer
+from tests.support.waiting import last_answer
 
 
 def test_every_zone_is_ready(lab, edge, mode):

@@ -6,16 +6,16 @@ from tests.support import ROOT
 from tests.support.lab.backed_up import back_up
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.faults import FAULTS, apply_fix, is_healthy, wait_for_finding
-from tests.support.lab.regions import until
+from tests.support.waiting import wait_on_lab
 
 
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.short], ids=lambda fault: fault.name)
 def test_fault_is_reported_and_the_suggested_command_fixes_it(lab, fault):
     wait_until_ready(lab)
-    until("nothing is wrong", 60, lambda: is_healthy(lab, fault.host))
+    wait_on_lab("nothing is wrong", lambda: is_healthy(lab, fault.host), 60)
     fault.inject(lab)
     apply_fix(lab, fault, wait_for_finding(lab, fault))
-    until("nothing is wrong again", 60, lambda: is_healthy(lab, fault.host))
+    wait_on_lab("nothing is wrong again", lambda: is_healthy(lab, fault.host), 60)
 
 
 def test_the_repaired_node_is_backed_up_again(lab):

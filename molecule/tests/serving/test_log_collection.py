@@ -6,7 +6,7 @@ import uuid
 
 import pytest
 
-from tests.support.lab.audit_log import wait_for
+from tests.support.waiting import wait_on_lab
 
 SETTINGS = "/etc/holdfast/logs/send/settings.json"
 
@@ -35,11 +35,16 @@ def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
     try:
         url = f"https://{place['address']}:5001/write/collected-{uuid.uuid4()}"
         version = lab.client().post(url, data="value", timeout=5).json()["version"]
-        wait_for(lambda: [version] if version in lab.host(name).file("/var/log/holdfast/audit.jsonl").content_string else [])
+        wait_on_lab(
+            "the audit entry",
+            lambda: [version] if version in lab.host(name).file("/var/log/holdfast/audit.jsonl").content_string else [],
+            10,
+        )
         assert not collected(lab, name, version), "precondition: nothing may be collected while the collector is down"
     finally:
         monitor.check_output("systemctl start holdfast-logs-collect")
-    entry, *_ = wait_for(lambda: collected(lab, name, version))  # delivery is at least once, so there may be duplicates
+    # Delivery is at least once, so there may be duplicates.
+    entry, *_ = wait_on_lab("the audit entry", lambda: collected(lab, name, version), 10)
     assert (entry["event"], entry["outcome"], entry["host"]) == ("CP_COMMIT", "success", name)
 
 

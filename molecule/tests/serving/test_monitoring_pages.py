@@ -3,7 +3,6 @@
 import re
 import shutil
 import subprocess
-import time
 from pathlib import Path
 from urllib.parse import urljoin
 
@@ -12,6 +11,7 @@ import requests
 import yaml
 
 from tests.support import ROOT
+from tests.support.waiting import last_answer
 
 PAGES = yaml.safe_load((ROOT / "roles/monitoring/files/dashboards.yml").read_text())
 QUERIES = [query for page in PAGES for panel in page["panels"] for query in panel["queries"].values()]
@@ -33,15 +33,13 @@ def session(lab) -> requests.Session:
 
 def test_every_dashboard_query_returns_data(session, start):
     """Polls for up to five minutes, because a new monitor needs a minute or more to probe the certificates."""
-    end = time.monotonic() + 300
-    while True:
+
+    def empty_queries() -> list[str]:
         responses = {query: session.get(urljoin(start, "/api/v1/query"), params={"query": query}).json() for query in QUERIES}
         assert {query: response["error"] for query, response in responses.items() if response["status"] != "success"} == {}
-        empty = [query for query, response in responses.items() if not response["data"]["result"] and OPTIONAL_METRICS not in query]
-        if not empty or time.monotonic() > end:
-            break
-        time.sleep(1)
-    assert empty == []
+        return [query for query, response in responses.items() if not response["data"]["result"] and OPTIONAL_METRICS not in query]
+
+    assert last_answer(300, empty_queries, lambda empty: not empty, pause=1) == []
 
 
 def test_browser_renders_the_dashboards(session, start):

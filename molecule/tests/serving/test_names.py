@@ -12,8 +12,8 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
-from tests.support.lab.regions import last_answer
 from tests.support.programs import succeeded
+from tests.support.waiting import last_answer
 
 DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]

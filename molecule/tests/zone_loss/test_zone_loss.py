@@ -9,6 +9,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
+from tests.support.waiting import last_answer
 
 OUTAGE_SECONDS = 6
 #: Each client must complete more requests than this while the zone is down.
@@ -35,15 +36,12 @@ def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaire
     clients = [Client(lab, edge, mode) for edge in lab.edges if edge["zone"] != zone for mode in ("cp", "ap")]
     for client in clients:
         client.start()
-    end = time.monotonic() + 30
-    while time.monotonic() < end and any(client.done <= 5 for client in clients):
-        time.sleep(0.5)
+    last_answer(30, lambda: [client.done > 5 for client in clients], all, pause=0.5)
     before = [client.done for client in clients]
     docker("kill", lost)
     time.sleep(OUTAGE_SECONDS)
-    end = time.monotonic() + 60  # allow a busy machine more time to reach MIN_REQUESTS
-    while time.monotonic() < end and any(client.done - count <= MIN_REQUESTS for client, count in zip(clients, before, strict=True)):
-        time.sleep(0.5)
+    # Allow a busy machine more time to reach MIN_REQUESTS.
+    last_answer(60, lambda: [client.done - count > MIN_REQUESTS for client, count in zip(clients, before, strict=True)], all, pause=0.5)
     for client in clients:
         client.stopping.set()
         client.join(timeout=30)

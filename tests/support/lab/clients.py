@@ -1,5 +1,6 @@
 """Shared test helpers: running playbooks, generating load through an edge, and waiting for the zones to be ready."""
 
+import functools
 import json
 import os
 import subprocess
@@ -15,6 +16,7 @@ from holdfast_ops import paths
 from holdfast_ops.lab.inventory import VAULT
 
 from tests.support import ROOT
+from tests.support.waiting import wait_for
 
 # The environment without Molecule's Ansible settings, so that the commands under test run as they would for a user.
 USERS_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))}
@@ -42,20 +44,21 @@ def kv_client(lab, url: str, token: str = "") -> KvClient:
     return KvClient(url, token or lab.token("write"), lab.ca_file)
 
 
+def _is_ready(lab, edge, mode) -> bool:
+    try:
+        response = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
+        # An unready zone's edge forwards /health to another zone, so check which zone responded.
+        return response.status_code == 200 and response.json()["zone"] == edge["zone"]
+    except OSError:
+        return False
+
+
 def wait_until_ready(lab) -> None:
     end = time.monotonic() + 120
     for edge in lab.edges:
         for mode in ("cp", "ap"):
-            while True:
-                try:
-                    response = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
-                    # An unready zone's edge forwards /health to another zone, so check which zone responded.
-                    if response.status_code == 200 and response.json()["zone"] == edge["zone"]:
-                        break
-                except OSError:
-                    pass
-                assert time.monotonic() < end, f"zone {edge['zone']} did not become ready in mode {mode}"
-                time.sleep(0.5)
+            ready = functools.partial(_is_ready, lab, edge, mode)
+            wait_for(f"zone {edge['zone']} is ready in mode {mode}", ready, round(end - time.monotonic()), pause=0.5)
 
 
 def serving_zone(response) -> str:
@@ -65,10 +68,12 @@ def serving_zone(response) -> str:
 
 def wait_until_local(lab, edge, mode) -> None:
     """Wait until the edge's own zone serves its requests. On a busy machine, it may have handed them over."""
-    end = time.monotonic() + 180
-    while serving_zone(lab.client().get(f"{edge[mode]}/read/nothing", timeout=20)) != edge["zone"]:
-        assert time.monotonic() < end, f"zone {edge['zone']} still hands its {mode} requests over"
-        time.sleep(0.5)
+    wait_for(
+        f"zone {edge['zone']} serves its own {mode} requests",
+        lambda: serving_zone(lab.client().get(f"{edge[mode]}/read/nothing", timeout=20)) == edge["zone"],
+        180,
+        pause=0.5,
+    )
 
 
 class Client(threading.Thread):

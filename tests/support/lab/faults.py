@@ -14,7 +14,8 @@ from cryptography.hazmat.primitives import serialization
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.lab.clients import USERS_ENVIRONMENT, vault
-from tests.support.lab.regions import start_hosts, until
+from tests.support.lab.regions import start_hosts
+from tests.support.waiting import wait_on_lab
 
 DATA = "/srv/holdfast/redis"
 ANSIBLE = {"PATH": f"{ROOT}/.venv/bin:{os.environ['PATH']}"}
@@ -218,7 +219,7 @@ def wait_for_finding(lab, fault: Fault) -> dict:
     """Wait until `holdfast health` reports the fault, and return the finding."""
     name = f"{fault.code} {fault.node}".strip()
     seen: dict[str, dict] = {}
-    until(name, 60, lambda: seen.update(health(lab, fault.host)) or name in seen)
+    wait_on_lab(name, lambda: seen.update(health(lab, fault.host)) or name in seen, 60)
     return seen[name]
 
 

@@ -80,20 +80,5 @@ def health(lab, url: str) -> str:
     return "ready" if response.status_code == 200 else response.json()["reason"]
 
 
-def until(what: str, seconds: float, condition) -> None:
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end, f"timed out after {seconds} s waiting for: {what}"
-        time.sleep(0.3)
-
-
-def last_answer(seconds: float, fetch, accept, pause: float = 0.1):
-    """Poll `fetch` until `accept` approves its result or the time is up. Returns the last result either way."""
-    end = time.monotonic() + seconds
-    while not accept(result := fetch()) and time.monotonic() < end:
-        time.sleep(pause)
-    return result
-
-
 def west(lab, mode: str) -> str:
     return f"https://{lab.hosts['lab-dr1']['address']}:{ {'cp': 5001, 'ap': 5002}[mode] }"

@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from tests.support import ROOT
-from tests.support.local_servers import NEW_CERTIFICATE, free_port, listens, openssl, until
+from tests.support.delay_proxy import NetworkPath, Proxies
+from tests.support.local_servers import NEW_CERTIFICATE, free_port, listens, openssl
+from tests.support.waiting import wait_for
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
 #: A standard Debian user without a shell, as on an SFTP-only server.
@@ -33,7 +35,7 @@ class Server(abc.ABC):
 
     #: restic's error messages for an unknown server identity, and for rejected credentials.
     identity_error = refused = ""
-    ca = ""
+    url = ca = ""
     #: The file of authorized clients, and its content when there are none.
     known: Path
     nobody = ""
@@ -50,7 +52,11 @@ class Server(abc.ABC):
     def _run(self, command: list[str], **identity: Any) -> None:
         with (self.place / "log").open("a") as log:
             self._process = subprocess.Popen(command, stdout=log, stderr=log, cwd="/", **identity)
-        until(lambda: self._process.poll() is not None or listens(self.port, self.address), self.place / "log")
+        wait_for(
+            "the server listens or exits",
+            lambda: self._process.poll() is not None or listens(self.port, self.address),
+            logs=[self.place / "log"],
+        )
         assert self._process.poll() is None, (self.place / "log").read_text()
 
     def stop(self) -> None:
@@ -79,6 +85,18 @@ class Server(abc.ABC):
             self.known.write_text(self.nobody)
             self.start()
             yield
+
+    @contextlib.contextmanager
+    def proxied(self, port: int = 0) -> Iterator[NetworkPath]:
+        """Run a delay proxy in front of this server. Clients connect to `url_through` it."""
+        proxies = Proxies()
+        try:
+            yield proxies.path(self.port, self.address, port)
+        finally:
+            proxies.stop()
+
+    def url_through(self, link: NetworkPath) -> str:
+        return self.url.replace(f":{self.port}/", f":{link.port}/")
 
     @abc.abstractmethod
     def start(self) -> None: ...

@@ -28,6 +28,7 @@ from redis.retry import Retry
 
 from tests.support import ROOT
 from tests.support.loaded_python import Started, python
+from tests.support.releases import LAST_RELEASE, export
 from tests.support.waiting import wait_for
 
 SRC = ROOT / "app/src"
@@ -81,6 +82,11 @@ class Tls:
 #: Python's arguments to run `holdfast`. Pass them as ``launch`` to get a fresh interpreter instead of the preloaded
 #: one, as tests that measure the process must.
 USUAL = ("-m", "holdfast")
+
+
+def release_options(directory: Path, release: str = LAST_RELEASE) -> dict[str, Any]:
+    """Export a release to ``directory``, and return the options with which ``Cluster.run`` starts it."""
+    return {"launch": USUAL, "PYTHONPATH": str(export(release, directory, "app/src") / "app/src")}
 
 
 def loaded() -> str:

@@ -7,9 +7,8 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.service.cluster import PASSWORD, Cluster, Servers, Tls, program
-from tests.support.service.lag_proxy import Path as Cable
-from tests.support.service.lag_proxy import Proxies
 from tests.support.waiting import wait_for
 
 NAMES = ("db_g1", "db_g2", "db_g3")
@@ -67,9 +66,9 @@ class Regions(Servers):
     def __init__(self, root: Path) -> None:
         self.proxies = Proxies()
         self.west, self.east = Region(root / "west", "west"), Region(root / "east", "east")
-        self.cables: dict[str, Cable] = {n: self.proxies.path(self.west.nodes[n].port) for n in NAMES}
-        self.to_west: dict[str, Cable] = {n: self.proxies.path(self.west.nodes[n].port) for n in NAMES}
-        self.to_east: dict[str, Cable] = {n: self.proxies.path(self.east.nodes[n].port) for n in NAMES}
+        self.cables: dict[str, NetworkPath] = {n: self.proxies.path(self.west.nodes[n].port) for n in NAMES}
+        self.to_west: dict[str, NetworkPath] = {n: self.proxies.path(self.west.nodes[n].port) for n in NAMES}
+        self.to_east: dict[str, NetworkPath] = {n: self.proxies.path(self.east.nodes[n].port) for n in NAMES}
         self.west.peers = {n: c.port for n, c in self.to_east.items()}
         self.east.peers = {n: c.port for n, c in self.to_west.items()}
 

@@ -10,8 +10,8 @@ import requests
 
 from tests.support.authority import Given, pem
 from tests.support.lab.ports import connects
-from tests.support.lab.regions import last_answer
 from tests.support.programs import succeeded
+from tests.support.waiting import last_answer
 
 PORTS = {"cp": 5001, "ap": 5002}
 NAME = "kv.example.net"

@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from tests.support.lab.ports import connects, connects_from
-from tests.support.lab.regions import last_answer
 from tests.support.programs import succeeded
+from tests.support.waiting import last_answer
 
 #: prepare.yml publishes these ports, and molecule.yml opens all but CLOSED.
 PUBLIC, PRIVATE, CLOSED, LOOPBACK = 5001, 6379, 8000, 5002

@@ -7,7 +7,7 @@ import uuid
 
 import pytest
 
-from tests.support.lab.regions import last_answer
+from tests.support.waiting import last_answer
 
 CLI = "docker exec db_g1 redis-cli"
 SETTINGS = {
