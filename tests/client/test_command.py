@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 import pytest
 from holdfast_client import export_file, transfer
@@ -16,9 +17,7 @@ from holdfast_client import export_file, transfer
 from tests.support.programs import succeeded
 from tests.support.redis_tasks import port_of, running_node
 
-#: Runs the command, and prints its peak memory. ru_maxrss would include that of pytest.
-MEASURED = """import re, sys; from holdfast_client.command import main
-code = main(); print(re.search(r"VmHWM:\\s+(\\d+)", open("/proc/self/status").read())[1]); sys.exit(code)"""
+MEASURED = str(Path(__file__).parent / "scripts/measured_command.py")
 
 
 def lines(*records: dict) -> bytes:
@@ -150,7 +149,7 @@ def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
 
     def peak_mb(*words) -> float:
         started = time.monotonic()
-        done = subprocess.run([sys.executable, "-c", MEASURED, *words], env=service.environment(), stdout=subprocess.PIPE, check=True)
+        done = subprocess.run([sys.executable, MEASURED, *words], env=service.environment(), stdout=subprocess.PIPE, check=True)
         print(f"{words[0]}: {int(done.stdout) / 1024:.0f} MB, {time.monotonic() - started:.0f} s")
         return int(done.stdout) / 1024
 

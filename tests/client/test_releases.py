@@ -78,6 +78,6 @@ def test_a_releases_own_tests_pass(release, tmp_path):
 
 
 def test_a_changed_exception_is_detected(tmp_path):
-    (tmp_path / "mutant.py").write_text("from holdfast_client import lock\nlock.LockBusy = lock.Unavailable")
+    (tmp_path / "mutant.py").write_text("from holdfast_client import lock; lock.LockBusy = lock.Unavailable")
     done = run_tests("76714929", tmp_path, "-p", "mutant", "-k", "test_a_lock_excludes_others")
     assert done.returncode == pytest.ExitCode.TESTS_FAILED and "errors.Unavailable" in done.stdout

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import holdfast_client
 import pytest
@@ -118,39 +119,10 @@ def test_a_slow_renewal_does_not_revive_a_released_lock(service, lossy, key):
     assert lock.remaining == 0 and lock.acquire()
 
 
-FORKS = {
-    "leaves the block": """
-with lock:
-    if not os.fork():
-        sys.exit()
-    assert os.wait()[1] == 0
-    lock.renew()
-""",
-    "takes its own turn": """
-with lock:
-    token = lock.token
-    if not os.fork():
-        with lock:
-            assert lock.token > token
-        sys.exit()
-assert os.wait()[1] == 0
-""",
-    "takes over explicitly": """
-lock.acquire()
-if not os.fork():
-    lock.renew()
-    lock.release()
-    sys.exit()
-assert os.wait()[1] == 0
-""",
-}
-
-
-@pytest.mark.parametrize("program", FORKS.values(), ids=FORKS)
-def test_a_forked_child(service, key, program):
-    start = """import os, sys, holdfast_client
-lock = holdfast_client.Client(os.environ["HOLDFAST_URL"], os.environ["HOLDFAST_TOKEN"]).lock(sys.argv[1], ttl=60, wait=30)"""
-    succeeded(subprocess.run([sys.executable, "-c", start + program, key], env=service.environment(), capture_output=True, text=True))
+@pytest.mark.parametrize("case", ["leaves_the_block", "takes_its_own_turn", "takes_over_explicitly"])
+def test_a_forked_child(service, key, case):
+    command = [sys.executable, Path(__file__).parent / "scripts/forked_child.py", key, case]
+    succeeded(subprocess.run(command, env=service.environment(), capture_output=True, text=True))
     assert service.client().get(key) is None
 
 

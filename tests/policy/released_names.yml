@@ -1,5 +1,7 @@
 # The names released in f06a5c5, 78c018f, 76714929 (0.2.0) and 0.3.0. Never remove one: to rename something, keep the old name as an alias.
-# At a release, add the new names from the output of `python tests/support/public_names.py`. Leave out its false matches among events and
+# At a release, add the new names from the output of
+# `PYTHONPATH=app/src:cli:client/src:lib python tests/support/public_names.py`.
+# Leave out its false matches among events and
 # metrics, and the role variables that it repeats under `inventory`.
 alerts: AcmeOrderFails AlertmanagerClusterSplit BackupMissing BackupTooOld BackupsNotTended BreakerFlaps CertificateAuthorityEnds
   CertificateEnds CertificateEndsThisWeek CertificateRenewalFails CertificateSupplyLow CircuitBreakerOpen ClientsUseClosedRegion

@@ -1,5 +1,6 @@
 """Every name in released_names.yml still exists, because users' scripts, inventories and dashboards depend on it."""
 
+import os
 import shutil
 import subprocess
 import sys
@@ -30,7 +31,8 @@ RENAMES = [
 
 
 def lost_names(root: Path) -> set[tuple[str, str]]:
-    current = yaml.safe_load(subprocess.check_output([sys.executable, root / "tests/support/public_names.py"]))
+    env = os.environ | {"PYTHONPATH": "app/src:cli:client/src:lib"}
+    current = yaml.safe_load(subprocess.check_output([sys.executable, "tests/support/public_names.py"], cwd=root, env=env))
     released = load(ROOT / "tests/policy/released_names.yml")
     return {(scope, name) for scope, names in released.items() for name in set(names.split()) - set(current.get(scope, "").split())}
 

@@ -4,6 +4,7 @@ import json
 import re
 import stat
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -15,11 +16,7 @@ from tests.support.repositories.servers import new_key
 
 pytestmark = pytest.mark.root  # the files are root's
 
-#: A fake restic that records its arguments and environment.
-SPY = """#!/usr/bin/python3
-import json, os, pathlib, sys
-pathlib.Path(__file__).with_name("started").write_text(json.dumps({"words": sys.argv[1:], "env": dict(os.environ)}))
-"""
+SPY = (Path(__file__).parent / "scripts/recording_restic.py").read_text()
 S3 = {"s3_key_id": "AKEYOFAHOST", "s3_secret_key": "its+secret/part"}
 PUBLIC = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGX0Zb8bVJ5gTqJ8f5m1w8sX0rE6l2JxQ0Z5cN7u3k1a"
 

@@ -17,17 +17,11 @@ from types import ModuleType, SimpleNamespace
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
 from tests.support.repositories.backup_host import PASSWORD, Host, load
 from tests.support.repositories.servers import free_port
 
 pytestmark = pytest.mark.root  # the files are root's
 DAY, HOUR = 86400, 3600
-#: A restic wrapper that dates snapshots by the fake clock.
-RESTIC = """#!/bin/sh
-case " $* " in *" backup "*) set -- "$@" --time "$(cat {place}/now)" ;; esac
-exec {programs}/holdfast-restic {place}/access "$@"
-"""
 
 
 class Archived:
@@ -43,7 +37,8 @@ class Archived:
         (access / "repository").write_text(f"rest:http://a1:own@127.0.0.1:{self.port}/a1/logs/")
         (access / "password").write_text(PASSWORD)
         (place / "users").write_text("a1:{SHA}" + base64.b64encode(hashlib.sha1(b"own").digest()).decode() + "\n")
-        write_program(place / "restic", RESTIC.format(place=place, programs=ROOT / "roles/backup/files"))
+        (place / "restic").symlink_to(Path(__file__).parent / "scripts/dated_restic.sh")
+        (place / "holdfast-restic").symlink_to(ROOT / "roles/backup/files/holdfast-restic")
         settings = {"repository": "", "directory": str(place / "repositories"), "hosts": [], "keep_days": 35, "check_parts": 1}
         self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings, log_hosts=["a1"], log_days=6)
         monkeypatch.setattr(self.keep, "OWNER", None)

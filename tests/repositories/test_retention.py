@@ -73,7 +73,7 @@ def test_the_role_can_open_a_repository_during_a_prune(operations):
     locks = operations.repositories / "a1/locks"
     host = operations.host
     host.programs.joinpath("holdfast-restic").write_text(
-        f"#!/bin/sh\nshift\nexport RESTIC_PASSWORD='{PASSWORD}'\nexec restic --no-cache -r {operations.repositories}/a1 \"$@\"\n"
+        f"#!/bin/sh\nshift; RESTIC_PASSWORD='{PASSWORD}' exec restic --no-cache -r {operations.repositories}/a1 \"$@\"\n"
     )
     host.programs.joinpath("holdfast-restic").chmod(0o755)
     command = ["restic", "--no-cache", "-r", str(operations.repositories / "a1"), "prune"]

@@ -15,67 +15,8 @@ from collections import defaultdict
 from pathlib import Path
 
 from tests.support import ROOT
-from tests.support.loaded_python import python
+from tests.support.loaded_python import SCRIPTS, python
 
-#: The fork server: reads one JSON request per line, and prints each run's exit code.
-SERVER = """
-import atexit, gc, hashlib, json, os, shutil, signal, sys, tempfile, warnings
-from ansible import constants
-from ansible.cli.playbook import PlaybookCLI
-from ansible.executor import module_common
-from ansible.parsing.vault import VaultSecretsContext
-from ansible.utils.context_objects import GlobalCLIArgs
-from ansible.utils.path import cleanup_tmp_file
-from ansible.utils.vars import load_options_vars
-warnings.filterwarnings("ignore", "AnsibleCollectionFinder has already been configured")
-first, plugins, kept = sys.argv[1:]
-def packed_once(pack=module_common._find_module_utils, **given):
-    "Cache by content. Ansible caches by module name, which two roles may share."
-    own, constants.DEFAULT_LOCAL_TMP = constants.DEFAULT_LOCAL_TMP, f"{kept}/{hashlib.sha256(given['b_module_data']).hexdigest()}"
-    try:
-        return pack(**given)
-    finally:
-        constants.DEFAULT_LOCAL_TMP = own
-module_common._find_module_utils = packed_once
-with open(os.devnull, "w") as sys.stdout:  # a warm-up run triggers the lazy imports
-    PlaybookCLI(["ansible-playbook", "-i", "localhost,", "-c", "local", first + "/first.yml"]).run()
-shutil.rmtree(first)
-sys.stdout = sys.__stdout__
-VaultSecretsContext._current = GlobalCLIArgs._Singleton__instance = load_options_vars.options_vars = None
-sys.path.append(plugins)
-from ansible_patches import prepared_workers
-prepared_workers.compute_in_place()
-prepared_workers.share_templates(kept)
-gc.freeze()
-for line in sys.stdin:
-    run = json.loads(line)
-    child = os.fork()
-    if not child:
-        signal.alarm(run["seconds"])
-        signal.signal(signal.SIGHUP, signal.SIG_DFL)  # the tests may run under nohup
-        os.environ.clear()
-        os.environ.update(run["env"])
-        os.chdir(run["cwd"])
-        os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
-        for number, name in enumerate(run["output"], 1):
-            os.dup2(os.open(name, os.O_WRONLY | os.O_APPEND), number)
-        constants.DEFAULT_VAULT_PASSWORD_FILE = constants.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE")
-        constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(prefix="ansible-local-")
-        if rpc := sys.modules.get("ansible._internal._rpc_host"):  # since 2.21; its thread does not survive the fork
-            rpc.LocalManager._shared_instance = None
-            rpc._server_ready.clear()
-        atexit.unregister(cleanup_tmp_file)
-        atexit.register(cleanup_tmp_file, constants.DEFAULT_LOCAL_TMP)
-        sys.argv, sys.executable = run["command"], run["env"]["ANSIBLE_PYTHON_INTERPRETER"]
-        try:
-            PlaybookCLI.cli_executor(run["command"])
-        except SystemExit as ended:
-            atexit._run_exitfuncs()
-            sys.stdout.flush()
-            sys.stderr.flush()
-            os._exit(ended.code or 0)  # skip the slow interpreter shutdown
-    print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), flush=True)
-"""
 WARM_UP_PLAY = """
 - hosts: all
   gather_facts: false
@@ -127,7 +68,8 @@ def playbook(
 def _load(cwd: Path, env: dict[str, str]) -> "subprocess.Popen[str]":
     place = tempfile.mkdtemp(prefix="ansible-")
     Path(place, "first.yml").write_text(WARM_UP_PLAY)
-    command = [sys.executable, "-c", SERVER, place, str(ROOT / "plugins"), CACHE.name]
+    command = [sys.executable, "-P", SCRIPTS / "playbook_server.py", place, CACHE.name]
+    env = env | {"PYTHONPATH": os.pathsep.join(filter(None, [env.get("PYTHONPATH"), str(ROOT / "plugins")]))}
     return subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 

@@ -17,100 +17,7 @@ from pathlib import Path
 
 from tests.support.programs import write_program
 
-#: The fork server. Arguments: the directory with its socket and packages, then the modules to preload.
-SERVER = """
-import atexit, gc, importlib, os, runpy, signal, socket, sys, types
-place, *wanted = sys.argv[1:]
-sys.path.insert(0, place + "/packages")
-for each in wanted:
-    importlib.import_module(each)
-class Path(list):
-    "A package's search path: the module's zip payload first, then the preloaded packages."
-    def __init__(self, package):
-        self.directory = package.replace(".", "/")
-    def __iter__(self):
-        return (f"{found}/{self.directory}" for found in sys.path if found.endswith((".zip", "/packages")))
-for name, module in list(sys.modules.items()):
-    if name.partition(".")[0] == "ansible" and hasattr(module, "__path__") and os.path.exists(place + "/packages"):
-        module.__path__ = Path(name)
-def run(caller):
-    read, files, *_ = socket.recv_fds(caller, 1, 3)
-    for number, file in enumerate(files):
-        os.dup2(file, number)
-        os.close(file)
-    with caller.makefile("rb") as request:
-        directory, count, *given = request.read().split(b"\\0")
-    arguments, variables = [os.fsdecode(each) for each in given[:int(count)]], given[int(count):]
-    child = os.fork()
-    if child:
-        caller.sendall(b"%-8d" % child)
-        caller.sendall(str(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])).encode())
-        os._exit(0)
-    caller.close()
-    os.chdir(directory)
-    os.environ.clear()
-    os.environb.update(each.split(b"=", 1) for each in variables)
-    if arguments[:1] == ["-m"]:
-        sys.argv = arguments[1:]
-        runpy.run_module(arguments[1], run_name="__main__", alter_sys=True)
-        sys.exit()
-    sys.argv = arguments or ["-"]
-    main = sys.modules["__main__"] = types.ModuleType("__main__")
-    if arguments:
-        main.__file__ = arguments[0]
-    with open(arguments[0], "rb") if arguments else open(0, "rb", closefd=False) as script:
-        text = script.read()
-    code = 0
-    try:
-        exec(compile(text, sys.argv[0], "exec"), main.__dict__)
-    except SystemExit as ended:
-        code = ended.code or 0
-    if isinstance(code, str):
-        sys.stderr.write(code + "\\n")
-        code = 1
-    atexit._run_exitfuncs()
-    sys.stdout.flush()
-    sys.stderr.flush()
-    os._exit(code)  # interpreter shutdown takes longer than most modules
-server = socket.socket(socket.AF_UNIX)
-server.bind(place + "/socket")
-server.listen(64)
-gc.freeze()
-signal.signal(signal.SIGCHLD, signal.SIG_IGN)
-print("ready", flush=True)
-while True:
-    caller, _ = server.accept()
-    if not os.fork():
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        server.close()
-        run(caller)
-    caller.close()
-"""
-#: The client script that is run instead of `python`. It passes each invocation to the fork server.
-CLIENT = """#!{python} -SE
-import os, sys, _socket
-if sys.argv[1:2] and sys.argv[1].startswith("-") and sys.argv[1] != "{own}":
-    os.execv("{python}", ["{python}", *sys.argv[1:]])
-server = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
-server.connect("{place}/socket")
-files = b"".join(number.to_bytes(4, sys.byteorder) for number in (0, 1, 2))
-server.sendmsg([b" "], [(_socket.SOL_SOCKET, _socket.SCM_RIGHTS, files)])
-variables = [name + b"=" + value for name, value in os.environb.items()]
-server.sendall(b"\\0".join([os.getcwdb(), b"%d" % len(sys.argv[1:]), *map(os.fsencode, sys.argv[1:]), *variables]))
-server.shutdown(_socket.SHUT_WR)
-server.recv(8)  # the pid
-code = int(server.recv(16))
-sys.exit(code if code >= 0 else 128 - code)
-"""
-
-
-#: A wrapper for ansible-vault. It passes the password file as an option, because a preloaded Ansible does not reread the environment.
-VAULT = """#!{python} -SE
-import os, sys
-password = os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE")
-given = ["--vault-password-file", password] if password else []
-os.execv("{loaded}", ["{loaded}", "{program}", sys.argv[1], *given, *sys.argv[2:]])
-"""
+SCRIPTS = Path(__file__).parent / "scripts"
 MODULES = ("ansible.modules", "ansible.module_utils._internal._ansiballz._loader", "ansible.module_utils.urls")
 
 
@@ -124,10 +31,10 @@ def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
     place = Path(kept.name)
     if not loaded:
         _lay_out_as_packed(place / "packages")
+        path = os.pathsep.join(filter(None, [str(place / "packages"), path]))
     program = place / "python"
-    own = "-m" if loaded else ""  # the default server has only part of Ansible, so `-m` goes to the real Python
-    write_program(program, CLIENT.format(python=sys.executable, place=place, own=own))
-    command = [sys.executable, "-c", SERVER, str(place), *(loaded or MODULES)]
+    _install("python_client.py", program)
+    command = [sys.executable, "-P", SCRIPTS / "python_server.py", place, *(loaded or MODULES)]
     server = subprocess.Popen(command, env={**os.environ, "PYTHONPATH": path}, stdout=subprocess.PIPE, text=True)
     assert server.stdout
     assert server.stdout.readline() == "ready\n"
@@ -139,6 +46,11 @@ def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
 
     atexit.register(end)
     return str(program)
+
+
+def _install(script: str, program: Path) -> None:
+    """Copy a script, to be run by this interpreter without the slow import of `site`."""
+    write_program(program, f"#!{sys.executable} -SE\n{(SCRIPTS / script).read_text()}")
 
 
 def _lay_out_as_packed(packages: Path) -> None:
@@ -196,8 +108,7 @@ class Started:
 def ansible_vault(place: Path) -> str:
     """Write a wrapper script into `place` that runs ansible-vault through a fork server, and return the script's path."""
     program = place / "ansible-vault"
-    program.write_text(
-        VAULT.format(python=sys.executable, loaded=python("ansible.cli.vault"), program=Path(sys.executable).with_name("ansible-vault"))
-    )
-    program.chmod(0o755)
+    _install("vault_client.py", program)
+    (place / "vault-python").unlink(missing_ok=True)
+    (place / "vault-python").symlink_to(python("ansible.cli.vault"))
     return str(program)

@@ -194,5 +194,4 @@ def dump(sources: Iterable[Callable[[], Names]]) -> str:
 
 
 if __name__ == "__main__":
-    sys.path[:0] = [str(ROOT / folder) for folder in ("app/src", "cli", "client/src", "lib")]
     print(dump([commands, files, runbook_arguments, variables, settings, routes, telemetry, client]), end="")

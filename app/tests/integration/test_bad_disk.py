@@ -26,12 +26,7 @@ from tests.support.service.two_regions import Regions
 from tests.support.waiting import wait_for
 
 FUTURE = f"00010001.{1:016x}.{0:028x}"
-#: A replicator whose scheduled comparison is always due.
-COMPARING = (
-    "-c",
-    "from holdfast import cli; from holdfast.repair import verifier as v; "
-    "v.COMPARE_EVERY_SEC = v.COMPARE_CHECK_SEC = 0.2; cli.main()",
-)
+COMPARING = (str(Path(__file__).parent / "scripts/always_comparing.py"),)
 
 
 def counts(app: App, name: str) -> bool:

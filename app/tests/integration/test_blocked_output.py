@@ -25,19 +25,7 @@ from tests.support.waiting import wait_for
 MASTER_TIMEOUT = 4
 #: NETWORK_TIMEOUT_SEC: above the slowest of thousands of reads on a busy machine.
 TIMEOUT_SEC = 2
-_SHORT = f"""
-import functools, os, sys
-from holdfast import settings
-from holdfast.server import worker
-from holdfast.telemetry import output
-if sys.argv[1] == "plain":
-    output.sender = lambda fd: functools.partial(os.write, fd)
-class Impatient(worker.Server):
-    def load_config(self):
-        super().load_config()
-        self.cfg.set("timeout", {MASTER_TIMEOUT})
-worker.run(settings.load(os.environ), Impatient)
-"""
+_SHORT = str(Path(__file__).parent / "scripts/short_master_timeout.py")
 
 
 class PipedApp(App):
@@ -45,7 +33,7 @@ class PipedApp(App):
 
     def __init__(self, env: dict[str, str], kind: str, errors: Path) -> None:
         self.port = int(env["LISTEN"].rpartition(":")[2])
-        self.errors, command = errors, [sys.executable, "-c", _SHORT, kind]
+        self.errors, command = errors, [sys.executable, _SHORT, kind, str(MASTER_TIMEOUT)]
         self.process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=errors.open("wb"))
         self.lines: list[bytes] = []
         wait_for("it is live", self._is_live)

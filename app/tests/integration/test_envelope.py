@@ -42,8 +42,7 @@ def test_an_impossible_size_is_refused(keys: object) -> None:
     assert (done.returncode, done.stdout) == (2, "")
 
 
-def test_the_check_finds_missing_and_changed_keys(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.syspath_prepend(BENCHMARKS)
+def test_the_check_finds_missing_and_changed_keys(cluster: Cluster) -> None:
     from envelope_nodes import DataSet
 
     data, node = DataSet(100, 100), cluster.nodes["db_g1"]

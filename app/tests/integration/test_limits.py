@@ -6,6 +6,7 @@ import signal
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
@@ -172,18 +173,11 @@ def test_ipv6_clients_are_limited_by_their_network(shared: Cluster) -> None:
     assert statuses("2001:db8:1:{}::", "/read/k") == [401, 401, 429, *[401] * 5], "each /64 has its own limit"
 
 
-#: Runs the server with room for only 20 rate limit counters, to force evictions.
-_SMALL = """
-import os
-from holdfast import settings
-from holdfast.server import rate_counts, worker
-rate_counts.MAX_KEPT = 20
-worker.run(settings.load(os.environ))
-"""
+_SMALL = str(Path(__file__).parent / "scripts/few_rate_counters.py")
 
 
 def test_requests_from_many_addresses_reset_nobodys_limit(cluster: Cluster) -> None:
-    app = cluster.run("serve", "ap", launch=("-c", _SMALL), RATE_LIMITS="5 per day")
+    app = cluster.run("serve", "ap", launch=(_SMALL,), RATE_LIMITS="5 per day")
     mine = {"X-Forwarded-For": "203.0.113.9"}
 
     def flood() -> None:

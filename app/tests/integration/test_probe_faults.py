@@ -303,26 +303,7 @@ def test_a_dns_change_is_followed_despite_open_connections(serve: Callable[..., 
     asyncio.run(scenario())
 
 
-#: A minimal baseline client: 200 sequential requests per second on one connection, without logging. Prints its CPU use
-#: as a fraction of one core.
-PLAIN_CLIENT = """
-import http.client, resource, ssl, sys, time
-scheme, host, port, ca = sys.argv[1:]
-tls = ssl.create_default_context(cafile=ca) if scheme == "https" else None
-if tls:
-    made = http.client.HTTPSConnection(host, int(port), context=tls)
-else:
-    made = http.client.HTTPConnection(host, int(port))
-def spent():
-    used = resource.getrusage(resource.RUSAGE_SELF)
-    return used.ru_utime + used.ru_stime
-begun, before = time.monotonic(), spent()
-for i in range(1200):
-    time.sleep(max(0.0, begun + i / 200 - time.monotonic()))
-    made.request("POST", f"/write/k{i}", body=b"x" * 16, headers={"Authorization": "Bearer t"})
-    made.getresponse().read()
-print((spent() - before) / (time.monotonic() - begun))
-"""
+PLAIN_CLIENT = str(Path(__file__).parent / "scripts/plain_client.py")
 #: The probe's CPU limit as a multiple of the baseline's. It is relative because CPU time varies widely on a shared
 #: machine: 6 to 11 % of a core for the probe, 5 to 9 % for the baseline.
 MAX_CPU_RATIO = 1.6
@@ -351,7 +332,7 @@ def test_cpu_and_memory_are_bounded_at_200_requests_a_second(
         probe = report(out)["probe"]
         assert end["requests"] == 1200
         assert probe["max_rss_kib"] < 64 * 1024
-        command = [sys.executable, "-c", PLAIN_CLIENT, scheme, host, port, ca_file]
+        command = [sys.executable, PLAIN_CLIENT, scheme, host, port, ca_file]
         plain = float(subprocess.run(command, capture_output=True, text=True, check=True, timeout=60).stdout)
         pairs.append((probe["cpu_share"], plain))
         if probe["cpu_share"] < plain * MAX_CPU_RATIO:

@@ -6,6 +6,7 @@ import contextlib
 import socket
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
@@ -17,15 +18,7 @@ MIB = 1024 * 1024
 BOUND = 24 * MIB
 OFFERED = 64 * MIB
 
-#: Runs the server without its limit on reading rejected bodies, for the negative control.
-_BOUNDLESS = """
-import os
-from holdfast import settings
-from holdfast.server import bodies, worker
-bounded, bodies.DISCARD_SEC = bodies.discard, None
-bodies.discard = lambda body, _most: bounded(body, float("inf"))
-worker.run(settings.load(os.environ))
-"""
+_BOUNDLESS = str(Path(__file__).parent / "scripts/unbounded_discard.py")
 AUTHORIZED = f"Authorization: Bearer {TOKENS['writer']}\r\n"
 LENGTH = f"Content-Length: {1024 * MIB}\r\n"
 CHUNKED = "Transfer-Encoding: chunked\r\n"
@@ -44,7 +37,7 @@ def app(shared: Cluster) -> App:
 
 @pytest.fixture(scope="module")
 def boundless(shared: Cluster) -> App:
-    return shared.run("serve", "cp", launch=("-c", _BOUNDLESS))
+    return shared.run("serve", "cp", launch=(_BOUNDLESS,))
 
 
 def send(app: App, case: str, goes_on: Callable[[int, float], bool], size: int, pause: float) -> tuple[int, float]:

@@ -191,19 +191,12 @@ def test_no_audit_line_is_lost_on_sigterm(shared: Cluster) -> None:
     assert len({e["key"] for e in lines}) >= answered
 
 
-#: Runs the server with its request and keep-alive timeouts shortened from 30 s and 75 s.
-_SHORT_TIMES = """
-import os
-from holdfast import settings
-from holdfast.server import worker
-worker.KEEPALIVE_SEC, worker.REQUEST_SEC, worker.SWEEP_SEC = 2, 1, 0.1
-worker.run(settings.load(os.environ))
-"""
+_SHORT_TIMES = str(Path(__file__).parent / "scripts/short_timeouts.py")
 
 
 def test_slow_and_idle_clients_are_cut_off(shared: Cluster) -> None:
     env = shared.env("cp")
-    process = subprocess.Popen([sys.executable, "-c", _SHORT_TIMES], env=env, stdout=subprocess.DEVNULL)
+    process = subprocess.Popen([sys.executable, _SHORT_TIMES], env=env, stdout=subprocess.DEVNULL)
     try:
         port = int(env["LISTEN"].rpartition(":")[2])
 
@@ -232,34 +225,13 @@ def test_slow_and_idle_clients_are_cut_off(shared: Cluster) -> None:
         process.wait(timeout=60)
 
 
-#: A server whose workers pause at the given stage of startup. With "fails", they then raise.
-_SLOW_START = """
-import os, sys, time
-from holdfast import settings
-from holdfast.server import worker
-class Slow(worker.Server):
-    def load(self):
-        if sys.argv[1] in ("load", "fails"):
-            print("SLOW", flush=True)
-            time.sleep(3)
-        if sys.argv[1] == "fails":
-            raise OSError("it cannot start")
-        return super().load()
-class SlowWorker(worker.Worker):
-    def patch(self):
-        if sys.argv[1] == "patch":
-            print("SLOW", flush=True)
-            time.sleep(3)
-        super().patch()
-worker.Worker = SlowWorker
-worker.run(settings.load(os.environ), Slow)
-"""
+_SLOW_START = str(Path(__file__).parent / "scripts/slow_start.py")
 
 
 @pytest.mark.parametrize("where", ["patch", "load", "fails"])
 def test_sigterm_during_worker_startup_exits_cleanly(shared: Cluster, where: str) -> None:
     env = shared.env("cp", WORKERS="2", NETWORK_TIMEOUT_SEC="20")
-    command = [sys.executable, "-c", _SLOW_START, where]
+    command = [sys.executable, _SLOW_START, where]
     process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert process.stdout is not None
     for _ in range(2):
@@ -276,6 +248,6 @@ def test_sigterm_during_worker_startup_exits_cleanly(shared: Cluster, where: str
 
 def test_workers_that_cannot_start_end_the_server_with_an_error(shared: Cluster) -> None:
     env = shared.env("cp", WORKERS="2")
-    command = [sys.executable, "-c", _SLOW_START, "fails"]
+    command = [sys.executable, _SLOW_START, "fails"]
     done = subprocess.run(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
     assert done.returncode == 3, done.stdout

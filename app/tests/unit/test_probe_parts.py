@@ -259,17 +259,7 @@ def test_help_has_examples(capsys: pytest.CaptureFixture[str]) -> None:
     assert "holdfast probe run --target" in capsys.readouterr().out
 
 
-REALTIME_SCRIPT = """
-import os, sys, threading
-from holdfast.probe.schedule import request_realtime
-if sys.argv[1:]:
-    os.setuid(int(sys.argv[1]))
-got, threads = request_realtime(), []
-thread = threading.Thread(target=lambda: threads.append(os.sched_getscheduler(0)))
-thread.start()
-thread.join()
-print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, threads == [os.SCHED_OTHER])
-"""
+REALTIME_SCRIPT = str(Path(__file__).parent / "scripts/realtime.py")
 
 
 @pytest.mark.root  # only root is given real-time priority
@@ -277,5 +267,5 @@ print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, th
 def test_only_root_gets_realtime_scheduling_and_only_for_the_main_thread(uid: tuple[str, ...], expected: str) -> None:
     if not uid and subprocess.run(["chrt", "--rr", "1", "true"], check=False).returncode:
         pytest.skip("this cgroup has no real-time budget")
-    done = subprocess.run([sys.executable, "-c", REALTIME_SCRIPT, *uid], capture_output=True, text=True, check=True)
+    done = subprocess.run([sys.executable, REALTIME_SCRIPT, *uid], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == expected

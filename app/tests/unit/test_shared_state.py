@@ -81,13 +81,9 @@ def test_auto_clears_an_override_in_all_workers(tmp_path: Path) -> None:
 
 
 def test_the_worst_state_of_all_workers_is_shown(tmp_path: Path) -> None:
-    code = (
-        "import sys, time; from pathlib import Path; from holdfast.server.shared_state import SharedState\n"
-        "SharedState(Path(sys.argv[1])).publish({'nodes': {'a': {'state': 'HALF_OPEN', 'last_failure': 'timeout'}}})\n"
-        "print('there', flush=True); time.sleep(60)"
-    )
+    script = str(Path(__file__).parent / "scripts/half_open_worker.py")
     one = Worker(tmp_path)
-    with subprocess.Popen([sys.executable, "-c", code, str(tmp_path)], stdout=subprocess.PIPE) as other:
+    with subprocess.Popen([sys.executable, script, str(tmp_path)], stdout=subprocess.PIPE) as other:
         assert other.stdout is not None
         other.stdout.readline()
         view = one.admin.view()

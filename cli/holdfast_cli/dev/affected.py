@@ -90,8 +90,15 @@ def _imported_helpers(file: Path) -> list[Path]:
 
 
 @functools.cache
+def _named_scripts(file: Path) -> list[Path]:
+    """Where the scripts that a test or helper names may be: beside it, or among the lab's."""
+    names = re.findall(r"""(\w+\.(?:py|sh))["']""", file.read_text())
+    return [folder / "scripts" / name for folder in (file.parent, paths.ROOT / "tests/support/lab") for name in names]
+
+
+@functools.cache
 def _test_files(group: str) -> frozenset[str]:
-    """The files that the group's commands name, their conftest.py files, and the helpers that those import."""
+    """The files that the group's commands name, their conftest.py files, and the helpers and scripts that those use."""
     named = [paths.ROOT / word for command in GROUPS[group].commands for word in command if TESTS.match(word)]
     pending = [file for path in named for file in (path, *path.rglob("*"))]
     pending += [parent / "conftest.py" for path in named for parent in path.parents if parent.is_relative_to(paths.ROOT)]
@@ -99,7 +106,7 @@ def _test_files(group: str) -> frozenset[str]:
     while pending:
         if (file := pending.pop()) not in found and file.is_file():
             found.add(file)
-            pending += _imported_helpers(file) if file.suffix == ".py" else []
+            pending += _imported_helpers(file) + _named_scripts(file) if file.suffix == ".py" else []
     return frozenset(str(file.relative_to(paths.ROOT)) for file in found)
 
 

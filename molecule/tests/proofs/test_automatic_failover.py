@@ -15,6 +15,7 @@ from tests.support.lab.applications import running
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.period_report import reported_runs
 from tests.support.lab.regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to
+from tests.support.lab.scripts import SCRIPTS
 from tests.support.waiting import wait_on_lab
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
@@ -114,7 +115,7 @@ def test_zone_loss_causes_no_failover(lab):
 
 
 def test_cpu_saturation_causes_no_failover(lab):
-    spin = [sys.executable, "-c", "import time\nend = time.monotonic() + 45\nwhile time.monotonic() < end: pass"]
+    spin = [sys.executable, SCRIPTS / "spin.py"]
     with no_failover(lab):
         for process in [subprocess.Popen(spin, cwd=ROOT) for _ in range(4 * os.cpu_count())]:
             process.wait()

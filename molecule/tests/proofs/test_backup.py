@@ -5,7 +5,6 @@ The append-only tests run on the hosts with their real credentials, using both r
 
 import json
 import re
-import shlex
 import time
 import uuid
 
@@ -16,6 +15,7 @@ from tests.support.lab.backed_up import ACCESS, back_up, nodes, with_nodes, writ
 from tests.support.lab.clients import play
 from tests.support.lab.period_report import reported_runs
 from tests.support.lab.regions import runbook
+from tests.support.lab.scripts import script_command
 from tests.support.waiting import wait_for
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
@@ -25,35 +25,10 @@ RESTIC = f"restic --repository-file {ACCESS}/repository --password-file {ACCESS}
 LOCAL = f"runuser -u restic-rest-server -- restic --no-cache --retry-lock 2m --quiet -r {REPOSITORIES}"
 METRICS = "/var/lib/prometheus/node-exporter"
 
-# Runs on a zone host: sends requests to the backup server with the host's credentials, and prints each method, path and status.
-REQUEST_SCRIPT = """
-import base64, re, ssl, sys, urllib.error, urllib.request
-place = open("/etc/holdfast/backup/restic/repository").read()
-user, password, server = re.match(r"rest:https://([^:]+):([^@]+)@([^/]+)/", place).groups()
-trust = ssl.create_default_context(cafile="/etc/holdfast/backup/restic/ca.pem")
-known = {} if "stranger" in sys.argv else {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
-for line in sys.stdin:
-    method, path = line.split()
-    request = urllib.request.Request(f"https://{server}/{path}", data=b"x" if method == "POST" else None, method=method, headers=known)
-    try:
-        status = urllib.request.urlopen(request, timeout=10, context=trust).status
-    except urllib.error.HTTPError as refused:
-        status = refused.code
-    print(method, path, status)
-"""
-FLIP = """
-import sys
-for place in sys.argv[1:]:
-    held = bytearray(open(place, "rb").read())
-    if held:
-        held[len(held) // 2] ^= 1
-        open(place, "wb").write(held)
-"""
-
 
 def request_statuses(host, *requests: str, stranger: bool = False) -> dict[str, int]:
     lines = "\\n".join(requests)
-    output = host.check_output(f"printf '{lines}\\n' | python3 -c {shlex.quote(REQUEST_SCRIPT)} {'stranger' if stranger else ''}")
+    output = host.check_output(f"printf '{lines}\\n' | {script_command('backup_requests.py')} {'stranger' if stranger else ''}")
     return {line.rsplit(" ", 1)[0]: int(line.rsplit(" ", 1)[1]) for line in output.splitlines()}
 
 
@@ -138,7 +113,7 @@ def test_a_flipped_bit_in_the_repository_is_noticed(ops, backed_up):
     try:
         ops.check_output(as_server(ops, ".flipped check --read-data"))
         pack = ops.check_output(f"ls -S {copy}/data/*/* | head -1")
-        ops.check_output(f"python3 -c {shlex.quote(FLIP)} {pack}")
+        ops.check_output(f"{script_command('flip_bit.py')} {pack}")
         found = ops.run(as_server(ops, ".flipped check --read-data"))
         assert found.rc != 0 and "repository contains errors" in found.stderr + found.stdout
     finally:
@@ -207,7 +182,7 @@ def test_corrupted_backup_fails_the_restore_drill(lab, ops, backed_up):
     host.check_output("systemctl stop holdfast-backup@db_g1.timer")
     try:
         host.check_output(f"mkdir -p {place} && cp -a {store}/sets {store}/files {place}")
-        host.check_output(f"find {place}/files -type f -not -path '*/census/*' | xargs python3 -c {shlex.quote(FLIP)}")
+        host.check_output(f"find {place}/files -type f -not -path '*/census/*' | xargs {script_command('flip_bit.py')}")
         host.check_output(f"{RESTIC} backup --host lab-a1 --tag db_g1 {place}/sets {place}/files")
         done, record = runbook("restore_drill", host="lab-a1", node="db_g1")
         assert done.returncode != 0 and record["verdict"] == "failed", done.stdout[-3000:]

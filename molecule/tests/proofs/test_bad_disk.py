@@ -7,24 +7,14 @@ import pytest
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.faults import DATA, health
 from tests.support.lab.rotations import load
+from tests.support.lab.scripts import script_command
 from tests.support.lab.watched import MONITORS, query
 from tests.support.waiting import wait_on_lab
 
 HOST, STANDBY, NODE = "lab-b1", "lab-dr1", "db_g2"
 SNAPSHOT = "/var/tmp/db_g2.snapshot"
-TAKE_SNAPSHOT = f"""set -e
-rm -rf {SNAPSHOT}
-docker stop {NODE}
-cp -a {DATA}/{NODE}/appendonlydir {SNAPSHOT}
-docker start {NODE}"""
-#: Also flips one bit of a value. The data directory itself stays, because other processes have it mounted.
-REVERT = f"""set -e
-grep -aq balance=1000 {SNAPSHOT}/*.incr.aof
-LC_ALL=C sed -i s/balance=1000/balance=9000/ {SNAPSHOT}/*.incr.aof
-docker stop {NODE}
-rm {DATA}/{NODE}/appendonlydir/*
-cp -a {SNAPSHOT}/. {DATA}/{NODE}/appendonlydir
-docker start {NODE}"""
+TAKE_SNAPSHOT = script_command("snapshot_node.sh", NODE, DATA, SNAPSHOT)
+REVERT = script_command("revert_node.sh", NODE, DATA, SNAPSHOT)
 ALERT = f'ALERTS{{alertname="NodeDamaged", alertstate="firing", node="{NODE}"}}'
 
 

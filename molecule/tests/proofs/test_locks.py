@@ -17,16 +17,9 @@ from tests.support import ROOT
 from tests.support.lab.access import Lab
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from tests.support.lab.regions import start_hosts, switch_to, west
+from tests.support.lab.scripts import SCRIPTS
 from tests.support.programs import succeeded
 from tests.support.waiting import wait_on_lab
-
-#: A turn lasts two seconds, or for as long as the file `hold` exists.
-TURN = """
-echo start $HOLDFAST_FENCING_TOKEN >> turns
-sleep 2
-while [ -e hold ]; do touch holding; sleep 0.5; done
-echo end $HOLDFAST_FENCING_TOKEN >> turns
-"""
 
 
 class Workload:
@@ -45,7 +38,7 @@ class Workload:
 
     def compete(self) -> None:
         while not self.stopping.is_set():
-            succeeded(self.run("--", "sh", "-c", TURN))
+            succeeded(self.run("--", "sh", str(SCRIPTS / "lock_turn.sh")))
             self.turns += 1
 
     def write(self) -> None:

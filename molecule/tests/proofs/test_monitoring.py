@@ -1,30 +1,15 @@
 """Both monitors scrape every target and receive alerts. Other clients cannot read the metrics."""
 
 import json
-import shlex
 
 import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.scripts import script_command
 from tests.support.lab.watched import MONITORS, alerts, query
 from tests.support.waiting import last_answer
 
-#: Runs on a host: requests each (client certificate, address, port, path), and prints a line with the status and body.
-SCRAPE_SCRIPT = """
-import http.client, json, ssl, sys
-for who, address, port, path in json.loads(sys.argv[1]):
-    own = f"/etc/holdfast/tls/{who}/"
-    client = ssl.create_default_context(cafile=own + "ca.pem")
-    client.load_cert_chain(own + "tls.crt", own + "tls.key")
-    link = http.client.HTTPSConnection(address, port, context=client, timeout=20)
-    try:
-        link.request("GET", path)
-        answer = link.getresponse()
-        print(json.dumps([answer.status, answer.read().decode()]))
-    except OSError as why:
-        print(json.dumps([0, str(why)]))
-"""
 #: Container name prefix -> a metric that only that kind of container exports.
 EXPECTED_METRICS = {"app_": "circuit_breaker_state", "edge": "haproxy_backend_active_servers", "db_": "redis_up 1"}
 
@@ -36,7 +21,7 @@ def monitored(lab):
 
 def scrape(lab, name, wanted):
     targets = json.dumps([[who, lab.hosts[host]["address"], port, path] for who, host, port, path in wanted])
-    lines = lab.host(name).check_output(f"python3 -c {shlex.quote(SCRAPE_SCRIPT)} {shlex.quote(targets)}").splitlines()
+    lines = lab.host(name).check_output(script_command("scrape.py", targets)).splitlines()
     return {(host, path): tuple(json.loads(line)) for (_who, host, _port, path), line in zip(wanted, lines, strict=True)}
 
 

@@ -11,6 +11,7 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
 from tests.support.lab.faults import health
 from tests.support.lab.regions import region_status, runbook, start_hosts
 from tests.support.lab.rotations import load
+from tests.support.lab.scripts import script_command
 from tests.support.waiting import wait_on_lab
 
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
@@ -64,17 +65,7 @@ def test_heal_data_repairs_inconsistent_keys(lab):
     assert "are identical on the 3 nodes of east" in output, output[-4000:]
 
 
-#: SLOW_DISK limits the write IOPS of a node's container (0: no limit). SLOW_LINK drops half the packets from one host.
-SLOW_DISK = """set -e
-disk=$(stat -c %%Hd:%%Ld /var/lib/docker)
-if [ -e /sys/dev/block/$disk/partition ]; then disk=$(cat /sys/dev/block/$disk/../dev); fi
-iops=%s groups=/proc/$(docker inspect --format '{{.State.Pid}}' db_g2)/cgroup
-if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
-    [ $iops != 0 ] || iops=max
-    echo "$disk wiops=$iops" > /sys/fs/cgroup$(sed -n 's/^0:://p' $groups)/io.max
-else
-    echo "$disk $iops" > /sys/fs/cgroup/blkio$(sed -n 's/^[0-9]*:blkio://p' $groups)/blkio.throttle.write_iops_device
-fi"""
+#: Drops half the packets from one host.
 SLOW_LINK = """nft -f - << 'END'
 table inet slow { chain in { type filter hook prerouting priority -400; ip saddr %s numgen random mod 2 == 0 drop; }; }
 END"""
@@ -85,7 +76,7 @@ def test_find_slow_distinguishes_a_slow_disk_from_a_slow_link(lab, part):
     wait_until_ready(lab)
     host = lab.host("lab-b1")
     slow, undo, found = {
-        "disk": (SLOW_DISK % 5, SLOW_DISK % 0, "The disk of lab-b1/db_g2 is slow"),
+        "disk": (script_command("slow_disk.sh", 5), script_command("slow_disk.sh", 0), "The disk of lab-b1/db_g2 is slow"),
         "link": (SLOW_LINK % lab.hosts["lab-c1"]["address"], "nft delete table inet slow", "The network lab-b1 - lab-c1 is slow"),
     }[part]
     host.check_output(slow)

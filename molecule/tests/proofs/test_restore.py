@@ -5,7 +5,6 @@ Acknowledged writes are read back through another edge afterwards. The node's gu
 
 import contextlib
 import json
-import shlex
 import threading
 import time
 import uuid
@@ -17,15 +16,12 @@ from tests.support.lab.backed_up import ACCESS, write_and_back_up
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.regions import EVIDENCE, region_status, runbook
 from tests.support.lab.rotations import killed
+from tests.support.lab.scripts import script_command
 from tests.support.lab.watched import no_new_alerts
 from tests.support.waiting import wait_on_lab
 
 NODE = {"host": "lab-a1", "node": "db_g1", "confirm": "db_g1"}
 DATA = "/srv/holdfast/redis"
-POLL_GUARD = (
-    "while test -e /run/looking; do "
-    'echo "$(docker exec db_g1 redis-cli --raw hget holdfast:guard state 2> /dev/null || echo away)"; sleep 0.2; done > /run/looked'
-)
 
 
 class Writer(threading.Thread):
@@ -96,7 +92,7 @@ def writing(lab) -> Iterator[Writers]:
 def guard_states(host) -> Iterator[list[str]]:
     """Record the node's guard states during the block, without consecutive duplicates. The list is filled on exit."""
     states: list[str] = []
-    host.check_output(f"touch /run/looking && (nohup setsid sh -c {shlex.quote(POLL_GUARD)} > /dev/null 2>&1 < /dev/null &)")
+    host.check_output(f"touch /run/looking && (nohup setsid {script_command('poll_guard.sh')} > /dev/null 2>&1 < /dev/null &)")
     try:
         time.sleep(1)
         yield states

@@ -12,16 +12,15 @@ import pytest
 
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.regions import region_status, runbook, switch_to
+from tests.support.lab.scripts import script_command
 from tests.support.programs import succeeded
 from tests.support.waiting import wait_on_lab
 
 #: Inject faults on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"
 INSTANCES = "app_cp_1 app_cp_2 app_ap_1 app_ap_2"
-#: Simulates a full disk by mounting a full tmpfs on /etc/holdfast. The real disk cannot be filled, because all lab hosts share it.
-#: Running containers do not see the new mount. The "node" fault stands in for a Redis node whose own disk is full.
-FILL = """set -e; mount -t tmpfs -o size=8m full /mnt; cp -a /etc/holdfast/. /mnt; cat /dev/zero > /mnt/filler || true
-mount --bind /mnt /etc/holdfast"""
+#: Running containers do not see this full disk. The "node" fault stands in for a Redis node whose own disk is full.
+FILL = script_command("fill_config_disk.sh")
 
 
 def containers(host, names):

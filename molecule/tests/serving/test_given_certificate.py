@@ -7,25 +7,15 @@ import pytest
 
 from tests.support.authority import Authority, Given, pem
 from tests.support.lab.clients import play, wait_until_ready
+from tests.support.lab.scripts import script_command
 from tests.support.programs import succeeded
 
 NAME = "kv.example.net"
-#: Queries HAProxy's admin socket from the host as root, because the container has no tool for that.
-STATES = r"""
-import json, socket, subprocess
-pid = subprocess.run(["docker", "inspect", "-f", "{{.State.Pid}}", "edge"], capture_output=True, text=True).stdout.strip()
-link = socket.socket(socket.AF_UNIX)
-link.connect(f"/proc/{pid}/root/run/haproxy/admin.sock")
-link.sendall(b"show stat\n")
-text = b"".join(iter(lambda: link.recv(65536), b"")).decode()
-rows = [line.split(",") for line in text.splitlines() if "," in line]
-print(json.dumps({f"{r[0]}/{r[1]}": r[17] for r in rows}))
-"""
 
 
 def states(host) -> dict[str, str]:
     """Return HAProxy's health status (UP or DOWN) for each backend server."""
-    return json.loads(host.check_output("python3 -c %s", STATES))
+    return json.loads(host.check_output(script_command("edge_states.py")))
 
 
 @pytest.fixture(scope="module")

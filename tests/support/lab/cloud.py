@@ -12,6 +12,7 @@ import subprocess
 from dataclasses import dataclass
 
 from tests.support import ROOT
+from tests.support.lab.scripts import script_command
 
 #: Router -> host -> last byte of the host's private address. Both networks use .141, to test overlapping addresses.
 NETWORKS = {"lab-ops1": {"lab-a1": 141, "lab-b1": 142, "lab-c1": 143}, "lab-e1": {"lab-dr1": 141}}
@@ -62,17 +63,9 @@ class Cloud:
         for router, hosts in NETWORKS.items():
             for name, number in hosts.items():
                 link, private = f"host{number}", self.private[name]
-                self.run(
-                    router,
-                    f"""ip link add {link} type veth peer name cloud0 netns {self.pids[name]}
-                    ip address add {self.gateway}/32 dev {link}; ip link set {link} up; ip route add {private} dev {link}
-                    ip address add {self.public[name]}/32 dev eth0; echo 1 > /proc/sys/net/ipv4/ip_forward""",
-                )
-                self.run(
-                    name,
-                    f"""ip address flush dev eth0; ip link set eth0 down; ip address add {private}/32 dev cloud0; ip link set cloud0 up
-                    ip route add {self.gateway} dev cloud0; ip route replace default via {self.gateway}""",
-                )
+                addresses = self.gateway, private
+                self.run(router, script_command("cloud_router.sh", *addresses, self.public[name], link, self.pids[name]))
+                self.run(name, script_command("cloud_host.sh", *addresses))
                 # The public address has moved to the router, so flush this machine's stale ARP entry for it.
                 subprocess.run(["ip", "neighbour", "flush", "to", self.public[name]], env=os.environ | {"PATH": PATH}, check=True)
         self.filter("accept")

@@ -15,6 +15,7 @@ from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.lab.clients import USERS_ENVIRONMENT, vault
 from tests.support.lab.regions import start_hosts
+from tests.support.lab.scripts import script_command
 from tests.support.waiting import wait_on_lab
 
 DATA = "/srv/holdfast/redis"
@@ -84,64 +85,13 @@ def _block_log(lab) -> None:
         list(pool.map(flood, range(6)))
 
 
-#: Moves the node's data to a small tmpfs, and fills that with a directory that looks like a restore's leftover.
-FILL = f"""set -e
-docker stop db_g2
-mv {DATA} {DATA}.away; mkdir {DATA}
-mount -t tmpfs -o size=$(($(du -sm {DATA}.away | cut -f1) + 64))m tmpfs {DATA}
-cp -a {DATA}.away/. {DATA}
-kept={DATA}/db_g2.before-20260101T000000Z-restore_node/appendonlydir; mkdir -p $kept
-docker start db_g2
-dd if=/dev/zero of=$kept/appendonly.aof.1.incr.aof bs=64k || true"""
-EMPTY = f"""set -e
-docker stop db_g2
-rm -rf {DATA}/db_g2.before-20260101T000000Z-restore_node
-rm -rf {DATA}.away; cp -a {DATA} {DATA}.away; umount {DATA}; rmdir {DATA}; mv {DATA}.away {DATA}
-docker start db_g2"""
-#: Corrupts a command in the middle of the AOF. Damage at the end would look like ordinary truncation after a power loss.
-DAMAGE = f"""set -e
-docker stop db_g2
-log=$(ls {DATA}/db_g2/appendonlydir/*.incr.aof | tail -n 1)
-printf X | dd of=$log bs=1 conv=notrunc seek=$(grep -abo '^[*]' $log | cut -d: -f1 | tail -n 20 | head -n 1)
-docker start db_g2"""
-WRONG = "0" * 64
-LOCK_OUT = f"""set -e
-sed -i '/^user service/s/#[0-9a-f]*/#{WRONG}/' /etc/holdfast/redis/db_g2/users.acl
-docker exec db_g2 redis-cli -e acl load
-docker exec db_g2 redis-cli -e client kill user service"""
-#: Sets the clock in the node's container three seconds ahead, with a preloaded library.
-AHEAD = r"""set -e
-apt-get update --quiet
-apt-get install --yes --quiet --no-install-recommends tcc libc6-dev
-docker stop db_g2
-top=$(docker inspect --format '{{.GraphDriver.Data.UpperDir}}' db_g2); mkdir -p $top/etc
-cat > /tmp/clock.c << 'END'
-#include <sys/syscall.h>
-#include <sys/time.h>
-#include <time.h>
-#include <unistd.h>
-int clock_gettime(clockid_t clock, struct timespec *now) {
-  int result = syscall(SYS_clock_gettime, clock, now);
-  if (clock == CLOCK_REALTIME) now->tv_sec += 3;
-  return result;
-}
-int gettimeofday(struct timeval *now, void *zone) {
-  int result = syscall(SYS_gettimeofday, now, zone);
-  now->tv_sec += 3;
-  return result;
-}
-END
-tcc -shared -o $top/clock.so /tmp/clock.c
-echo /clock.so > $top/etc/ld.so.preload
-docker start db_g2"""
-ON_TIME = """set -e
-docker stop db_g2
-top=$(docker inspect --format '{{.GraphDriver.Data.UpperDir}}' db_g2)
-rm $top/etc/ld.so.preload $top/clock.so
-docker start db_g2"""
-#: Sets maxmemory just below the node's current usage.
-TOO_SMALL = """used=$(docker exec db_g2 redis-cli --raw info memory | tr -d '\\r' | sed -n 's/^used_memory://p')
-docker exec db_g2 redis-cli -e config set maxmemory $((used - 65536))"""
+FILL = script_command("fill_data_disk.sh", DATA)
+EMPTY = script_command("restore_data_disk.sh", DATA)
+DAMAGE = script_command("damage_aof.sh", DATA)
+LOCK_OUT = script_command("wrong_password.sh")
+AHEAD = script_command("clock_ahead.sh")
+ON_TIME = script_command("clock_on_time.sh")
+TOO_SMALL = script_command("lower_maxmemory.sh")
 CUT = """nft -f - << 'END'
 table inet cut { chain in { type filter hook prerouting priority -400; ip saddr <lab-c1> drop; }; }
 END"""

@@ -23,16 +23,7 @@ from tests.support.service.cluster import Cluster
 from tests.support.waiting import wait_for
 
 COMMAND = [sys.executable, "-m", "holdfast", "backup"]
-#: A script that runs `holdfast backup` and then prints its peak memory use (VmHWM, which the kernel resets on exec).
-MEASURED = """
-import json, re, sys
-from pathlib import Path
-from holdfast.cli import main
-code = main(["backup", *sys.argv[1:]])
-most = re.search("VmHWM:[^0-9]*([0-9]+)", Path("/proc/self/status").read_text())
-print(json.dumps({"event": "MEMORY", "kib": int(most[1])}))
-sys.exit(code)
-"""
+MEASURED = str(Path(__file__).parent / "scripts/measured_backup.py")
 
 
 @dataclass
@@ -73,7 +64,7 @@ class Backups:
     def launch(self, *arguments: object) -> Ran:
         """Run the command in a subprocess, as an operator does."""
         done = subprocess.run(
-            [sys.executable, "-c", MEASURED, *map(str, arguments)],
+            [sys.executable, MEASURED, *map(str, arguments)],
             env=self.cluster.env("cp"),
             stdout=subprocess.PIPE,
             text=True,
