@@ -36,6 +36,10 @@ def project_files(root: Path) -> list[Path]:
     return sorted(walk(root))
 
 
+def is_python(path: Path) -> bool:
+    return path.suffix == ".py" or (path.suffix != ".j2" and PYTHON_SHEBANG.match(_first_line(path)) is not None)
+
+
 def commands(root: Path = paths.ROOT) -> list[list[str]]:
     """The lint commands, slowest first, to be run in `root`."""
     python: list[str] = []
@@ -45,7 +49,7 @@ def commands(root: Path = paths.ROOT) -> list[list[str]]:
         name = str(path.relative_to(root))
         if path.is_symlink() or name in PREDATE_CHECKS:
             continue
-        if path.suffix == ".py" or (path.suffix != ".j2" and PYTHON_SHEBANG.match(_first_line(path))):
+        if is_python(path):
             python.append(name)
         elif path.suffix == ".sh" or SHELL_SHEBANG.match(_first_line(path)):
             (shell_templates if path.suffix == ".j2" else shell).append(name)

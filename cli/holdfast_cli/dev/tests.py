@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import threading
 import time
 from collections import defaultdict
@@ -12,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from itertools import takewhile
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, NoReturn
 
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem, last_lines
@@ -21,7 +22,7 @@ from .. import playbook
 from ..lab import machine
 from ..progress import Report, Step, answered, explained
 from . import affected, lint, programs, proofs, results
-from .commands import TOOLING, molecule, pytest, tool
+from .commands import PYTHON, TOOLING, molecule, pytest, tool
 
 FAILURE_LINE = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # pytest's and Ansible's failure lines
 DURATION = re.compile(r"(\d+\.\d+)s (?:setup|call|teardown) +(\S+::\S+)")  # a line of pytest's --durations
@@ -104,9 +105,11 @@ def _main(arguments: list[str]) -> int:
     if not install:
         arguments = [word for word in arguments if word != "--no-install"] or ["policy", "pure", "lint"]
     os.environ["HOLDFAST_REQUIRE_PROGRAMS"] = str(int(install))  # see tests/support/missing_programs.py
+    if arguments[:1] == ["coverage"]:
+        _coverage(arguments[1:], install)
     chosen = stages(arguments)
     if unknown := [name for name in chosen if name not in STAGES]:
-        fix = f"choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups"
+        fix = f"choose from {', '.join(ALL)}, proofs, coverage or --fast. bin/test proofs --list shows the groups"
         raise Problem(f"bin/test has no stage or proof group {unknown[0]!r}", fix, code=2)
     earlier = results.latest() if "--resume" in arguments else {}
     reused = [one for name in chosen if (one := earlier.get(name)) and one.result == "passed" and one.fingerprint]
@@ -119,6 +122,20 @@ def _main(arguments: list[str]) -> int:
     else:
         print(results.table(reused) if reused else "The changed files call for no proof group.")
     return 0
+
+
+def _prepare(report: Report, install: bool) -> None:
+    with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
+        step.note = programs.prepare(report) if install else programs.check_environment()
+
+
+def _coverage(arguments: list[str], install: bool) -> NoReturn:
+    """Continue in .venv's Python, which has coverage.py."""
+    _prepare(Report("coverage", 1), install)
+    sys.stdout.flush()
+    os.chdir(paths.ROOT)
+    env = playbook.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/cli"}
+    os.execve(PYTHON, [PYTHON, "-m", "holdfast_cli.dev.branch_coverage", *arguments], env)
 
 
 def _fingerprint(stage: str) -> str:
@@ -152,8 +169,7 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
     seconds: defaultdict[str, float] = defaultdict(float)
     background_pool = ThreadPoolExecutor(2)
     try:
-        with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
-            step.note = programs.prepare(report) if install else programs.check_environment()
+        _prepare(report, install)
         background: dict[str, list[Future[CommandResult]]] = {}
         for number, name in enumerate(chosen):
             image_build = _prebuild_images() if name == "integration" and "molecule" in chosen[number:] else None
