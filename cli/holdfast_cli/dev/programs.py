@@ -12,6 +12,7 @@ from holdfast_ops.errors import Problem
 
 from ..lab import machine
 from ..progress import Report
+from .commands import PYTHON
 
 # Shared libraries that the unpacked programs need, with their packages.
 LIBRARIES = {
@@ -35,7 +36,7 @@ def check_environment() -> str:
 
 def prepare(report: Report) -> str:
     (paths.VENV / "bin").mkdir(parents=True, exist_ok=True)
-    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
+    environment = ThreadPoolExecutor(1).submit(_python_and_rclone, report)
     server = paths.VENV / "bin" / "redis-server"
     packages = []
     if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # renders drill reports
@@ -88,6 +89,16 @@ def prepare_syslog_ng(report: Report) -> list[str]:
     _with_libraries(report, "syslog-ng", "syslog-ng-core", "usr/sbin/syslog-ng", (*libraries, "libsystemd0", "libwrap0"))
     [module] = (paths.VENV / "debian/syslog-ng-core").rglob("libafsocket.so")
     return [str(paths.VENV / "bin/syslog-ng"), f"--module-path={module.parent}"]
+
+
+def _python_and_rclone(report: Report) -> str:
+    """Install the Python requirements, and use them to fetch rclone. Debian's is too old to serve S3."""
+    note = machine.python_environment(report)
+    program = paths.VENV / "conda/rclone"
+    if not program.exists():
+        command = [PYTHON, "-P", str(Path(__file__).with_name("conda_program.py")), "rclone 1.73.*", str(program)]
+        report.command(command, cause=f"rclone could not be fetched from conda-forge to {program}")
+    return note
 
 
 def _edge(report: Report) -> None:

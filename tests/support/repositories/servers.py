@@ -16,9 +16,11 @@ from typing import Any
 from tests.support import ROOT
 from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.local_servers import NEW_CERTIFICATE, free_port, listens, openssl
+from tests.support.missing_programs import require
 from tests.support.waiting import wait_for
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
+RCLONE = ROOT / ".venv/conda/rclone"
 #: A standard Debian user without a shell, as on an SFTP-only server.
 USER = "backup"
 
@@ -173,7 +175,8 @@ class S3(Server):
         return made
 
     def start(self) -> None:
-        command = [str(ROOT / ".venv/bin/rclone"), "serve", "s3", "--addr", f"{self.address}:{self.port}", "--config", "/dev/null"]
+        require(RCLONE)
+        command = [str(RCLONE), "serve", "s3", "--addr", f"{self.address}:{self.port}", "--config", "/dev/null"]
         command += ["--cert", str(self.certificate), "--key", str(self.key)]
         for pair in self.known.read_text().split():
             command += ["--auth-key", pair]
