@@ -25,6 +25,9 @@ PROGRAMS = set(
 )
 #: Test directory or file -> the programs that it starts indirectly, through a script or playbook.
 INDIRECT: dict[str, tuple[str | Path, ...]] = {
+    "app/tests/integration/test_backlog_benchmark.py": ("redis-server",),
+    "app/tests/integration/test_drill_keys.py": (Path("/usr/bin/redis-cli"),),
+    "app/tests/integration/test_envelope.py": ("redis-server",),
     "tests/repositories": ("restic",),
     "tests/restores": ("redis-server", "restic"),
     "tests/roles/acme": ("dehydrated", "gdnsd", "pebble"),
@@ -37,7 +40,7 @@ INDIRECT: dict[str, tuple[str | Path, ...]] = {
 def require(*programs: str | Path) -> None:
     """Skip or fail the test unless all programs exist. Each is a name on PATH, or a path."""
     for program in programs:
-        if not (program.exists() if isinstance(program, Path) else shutil.which(program)):
+        if not (os.path.exists(program) if isinstance(program, Path) else shutil.which(program)):
             unavailable(f"{Path(program).name} is not installed")
 
 
@@ -63,7 +66,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def pytest_runtest_call() -> Generator[None, object, object]:
     try:
         return (yield)
-    except FileNotFoundError as error:
+    except (FileNotFoundError, PermissionError) as error:  # only its owner can enter UNPACKED
         path = Path(os.fsdecode(error.filename or ""))
         if path.is_relative_to(UNPACKED) or (path.name in PROGRAMS and path.parent in (Path(), ROOT / ".venv/bin")):
             require(path if path.is_absolute() else path.name)
