@@ -10,6 +10,7 @@ from tests.support import ROOT
 from tests.support.host_variables import add_vault
 from tests.support.init_arguments import STANDBY, ZONES, arguments
 from tests.support.loaded_ansible import playbook
+from tests.support.releases import export
 
 HOSTS = """
 [region_east]
@@ -103,8 +104,7 @@ def test_shipped_inventories_get_no_warning(name):
 @pytest.mark.long
 @pytest.mark.parametrize("commit", ["f06a5c5", "78c018f", "76714929", "f1c6e9dd"])
 def test_released_inventories_get_no_warning(commit, tmp_path):
-    archive = subprocess.check_output(["git", "archive", f"{commit}:inventories/production"], cwd=ROOT)
-    subprocess.run(["tar", "-xC", tmp_path], input=archive, check=True)
+    export(f"{commit}:inventories/production", tmp_path)
     assert warnings(tmp_path) == []
 
 

@@ -7,9 +7,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from tests.support import ROOT
 from tests.support.role_modules import load
-from tests.support.service.cluster import USUAL, Cluster
+from tests.support.service.cluster import Cluster, release_options
 
 CONTENT = json.dumps([{"name": "new", "role": "read", "sha256": hashlib.sha256(b"new").hexdigest()}])
 
@@ -61,10 +60,8 @@ def test_every_worker_uses_the_tokens_once_they_are_confirmed(host):
 
 @pytest.mark.long
 def test_only_an_instance_that_cannot_reload_is_restarted_also_after_an_interruption(host, tmp_path):
-    archive = subprocess.check_output(["git", "archive", "f1c6e9dd", "app/src"], cwd=ROOT)
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
     host.start("app_cp_1")
-    host.start("app_cp_2", launch=USUAL, PYTHONPATH=str(tmp_path / "app/src"))
+    host.start("app_cp_2", **release_options(tmp_path, "f1c6e9dd"))
     assert not host.act("reloaded")["confirmed"] and host.accepted("app_cp_2") == ["boss"]
     assert host.act("written") == {"changed": False, "confirmed": False}
     assert [host.act("applied")["changed"] for _ in range(2)] == [True, False]
