@@ -5,7 +5,6 @@ import shutil
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
 
 
 @pytest.fixture
@@ -15,5 +14,4 @@ def app(tmp_path):
         shutil.copytree(ROOT / name, root / name)
     for name in (".env.example", "compose.yaml"):
         shutil.copy(ROOT / "app" / name, root / "app")
-    write_program(root / "app/docker", '#!/bin/sh\ncase " $* " in *" $FAILING "*) exit 1 ;; esac\n')
     return root / "app"

@@ -1,5 +1,6 @@
-"""Which commands run in the control container, and with which arguments, variables and mounts. A script stands in for Docker."""
+"""Which commands run in the control container, and with which arguments, variables and mounts. A stub stands in for Docker."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -11,17 +12,18 @@ from holdfast_cli.dev import programs
 from holdfast_cli.lab import delay, hosts
 
 from tests.support import ROOT
-from tests.support.programs import write_program
+from tests.support.stubs import Reply, Stub
 
 DEBIAN, UBUNTU = 'ID=debian\nVERSION_ID="12"', 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"'
-DOCKER = """#!/bin/sh
-case $1 in
-    "$FAILING") echo broken >&2; exit 1 ;;
-    context) echo unix:///engine.sock ;;
-    info) echo "{\\"SecurityOptions\\": [\\"$SECURITY\\"]}" ;;
-    run) printf '%s\\n' "$@"; exit 7 ;;
-esac
-"""
+DOCKER = {
+    "*": lambda call: Reply(stderr="broken", code=1) if call.args[0] == call.env.get("FAILING") else None,
+    "context inspect *": "unix:///engine.sock",
+    "version": "",
+    "info *": lambda call: json.dumps({"SecurityOptions": [call.env.get("SECURITY", "")]}),
+    "images --quiet *": "",
+    "build *": "",
+    "run *": lambda call: Reply("\n".join(call.args), code=7),
+}
 
 
 @pytest.fixture
@@ -32,7 +34,7 @@ def checkout(tmp_path, monkeypatch):
         shutil.copytree(ROOT / name, root / name)
     (root / "pyproject.toml").touch()
     (root / ".lab/deployment").mkdir(parents=True)
-    write_program(tmp_path / "docker", DOCKER)
+    Stub(tmp_path / "docker", DOCKER)
     monkeypatch.setattr(control_container, "ROOT", root)
     monkeypatch.setattr(control_container, "OS_RELEASE", tmp_path / "os-release")
     monkeypatch.setattr(os, "environ", {"PATH": str(tmp_path)})

@@ -17,7 +17,7 @@ from holdfast_ops.errors import Problem
 from holdfast_ops.lab import inventory
 
 from tests.support.missing_programs import require
-from tests.support.programs import write_program
+from tests.support.stubs import Reply, Stub
 
 
 @pytest.fixture
@@ -30,7 +30,7 @@ def failing(tmp_path, monkeypatch):
     """Puts a program on PATH that fails with this message."""
     (tmp_path / "bin").mkdir()
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
-    return lambda name, message, code=1: write_program(tmp_path / "bin" / name, f"#!/bin/sh\necho '{message}' >&2\nexit {code}\n")
+    return lambda name, message, code=1: Stub(tmp_path / "bin" / name, {"*": Reply(stderr=message, code=code)})
 
 
 def problem_of(function, *arguments, **options):

@@ -12,6 +12,7 @@ from holdfast_cli.lab import delay, edges, hosts, machine, main, rollout
 from holdfast_ops import paths
 
 from tests.support import ROOT, loaded_ansible
+from tests.support.stubs import Reply, Stub
 
 
 @pytest.fixture
@@ -111,35 +112,35 @@ def test_the_lab_of_a_deleted_checkout_is_removed(state, monkeypatch, host_progr
     monkeypatch.setattr(hosts, "make_network", lambda *_: None)
     monkeypatch.setattr(paths, "KNOWN_HOSTS", state / "known")
     assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "running"
-    assert "docker rm -f -v" in (host_programs / "asked").read_text()
+    assert host_programs["docker"].called("rm -f -v *")
+
+
+NOT_READY = Reply(stderr="not there yet", code=124)
 
 
 @pytest.fixture
 def host_programs(tmp_path, monkeypatch):
-    """Fake `docker` and `ssh` that fail as many times as NAME.fails says. Returns their directory."""
-    for name in ("docker", "ssh"):
-        (tmp_path / name).write_text(
-            f'#!/bin/sh\necho "{name} $*" >> {tmp_path}/asked; read left < {tmp_path}/{name}.fails; [ "$left" = 0 ] && exit 0\n'
-            f'echo $((left - 1)) > {tmp_path}/{name}.fails; echo "{name} is not there yet" >&2; exit 124\n'
-        )
-        (tmp_path / name).chmod(0o755)
-        (tmp_path / f"{name}.fails").write_text("0\n")
+    """Stubs for `docker` and `ssh`, by name."""
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    return tmp_path
+    docker = {"exec lab-a1 * systemctl start multi-user.target": "", "rm -f -v *": "", "network rm *": ""}
+    return {"docker": Stub(tmp_path / "docker", docker), "ssh": Stub(tmp_path / "ssh", {"* admin@192.0.2.1 true": ""})}
 
 
 def test_a_host_is_ready_once_it_has_booted_and_accepts_ssh(state, host_programs):
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
-    (host_programs / "ssh.fails").write_text("2\n")
+    docker, ssh = host_programs.values()
+    ssh.add({"*": lambda _: NOT_READY if len(ssh.calls) <= 2 else None})
+    calls = []
+    for stub in (docker, ssh):
+        stub.add({"*": calls.append})
     hosts._wait_until_usable(lab, lab.hosts[0])
-    calls = (host_programs / "asked").read_text().splitlines()
-    assert "systemctl start multi-user.target" in calls[0] and len(calls) == 4 and calls[-1].endswith("admin@192.0.2.1 true")
+    assert [call.program for call in calls] == ["docker", "ssh", "ssh", "ssh"]
 
 
 @pytest.mark.parametrize(("program", "cause"), [("docker", "has not started all its services"), ("ssh", "SSH to 192.0.2.1")])
 def test_an_unusable_host_is_reported_with_a_fix(state, host_programs, monkeypatch, program, cause):
     monkeypatch.setattr(hosts, "SSH_SECONDS", 0)
-    (host_programs / f"{program}.fails").write_text("99\n")
+    host_programs[program].add({"*": NOT_READY})
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
     with pytest.raises(progress.Problem, match=cause) as caught:
         hosts._wait_until_usable(lab, lab.hosts[0])

@@ -9,25 +9,12 @@ import pytest
 
 from tests.support import ROOT
 
-SAMPLE = """
-import subprocess, pytest
-from tests.support.missing_programs import require
-@pytest.fixture(scope="module")
-def server(): subprocess.run(["redis-server"])
-def test_fixture(server): pass
-def test_cached_fixture(server): pass
-def test_direct(): subprocess.run(["haproxy"])
-def test_declared(): require("gdnsd")
-def test_typo(): subprocess.run(["haprxy"])
-def test_own_file(tmp_path): open(tmp_path / "restic")
-"""
-
 
 @pytest.mark.parametrize(("required", "skipped", "failures"), [("0", {"redis-server", "haproxy", "gdnsd", "restic"}, 2), ("1", set(), 7)])
 def test_missing_programs_skip_tests_unless_they_are_required(tmp_path, required, skipped, failures):
     shutil.copytree(ROOT / "tests/support", tmp_path / "tests/support")
     (tmp_path / "tests/repositories").mkdir()
-    (tmp_path / "tests/test_sample.py").write_text(SAMPLE)
+    shutil.copy(ROOT / "tests/cli/samples/missing.py", tmp_path / "tests/test_sample.py")
     (tmp_path / "tests/repositories/test_indirect.py").write_text("def test_indirect(): pass")
     env = {"PATH": "", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "HOLDFAST_REQUIRE_PROGRAMS": required}
     command = [sys.executable, "-m", "pytest", "-p", "tests.support.missing_programs", "-ra", "--tb=no", "--basetemp=tmp"]

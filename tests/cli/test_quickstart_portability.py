@@ -8,7 +8,7 @@ import yaml
 
 from tests.cli.quickstart_checkout import quickstart
 from tests.support import ROOT
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 
 #: bash 3.2 takes the parenthesis after a case pattern for the end of the command substitution.
 CASE_IN_SUBSTITUTION = re.compile(r"\$\((?:[^()]|\([^()]*\))*?\bcase\s[^()]*\sin\s[^()]*\)")
@@ -22,14 +22,14 @@ def test_no_script_for_macos_has_a_case_inside_a_command_substitution():
 
 @pytest.fixture
 def builds(app):
-    def run(settings: str = "", failing: str = "") -> list[list[str]]:
+    def run(settings: str = "", failing: str | None = None) -> list[list[str]]:
         """The arguments of each build, after adding `settings` to .env."""
         succeeded(quickstart(app))
         with (app / ".env").open("a") as file:
             file.write(settings)
-        write_program(app / "docker", (app / "docker").read_text() + 'IFS="|"; echo "$*" >> "$0.calls"\n')
-        succeeded(quickstart(app, failing))
-        return [line.split("|") for line in (app / "docker.calls").read_text().splitlines() if "|build|" in line]
+        calls = []
+        succeeded(quickstart(app, failing, calls.append))
+        return [call.args for call in calls if "build" in call.args]
 
     return run
 

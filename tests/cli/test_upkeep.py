@@ -8,21 +8,20 @@ import pytest
 from holdfast_cli.deploy import upkeep
 
 from tests.support import ROOT
+from tests.support.stubs import Exec, Stub
 from tests.support.typed_commands import problem
 
 ORDER = ["health", "images", "run", "site", "prune_images", "verify", "monitoring"]
-#: A stub for holdfast-deploy that fails at the given step.
-STEP = """
-import signal, sys
-assert sys.argv[-2:] == ["-i", "prod"] and sys.stdin.read() == ""
-print("ran", sys.argv[1], flush=True)
-if sys.argv[1] == {failing!r}:
-    {failure}
-"""
 
 
-def start(place, failing, failure="sys.exit(2)"):
-    (place / "step").write_text(STEP.format(failing=failing, failure=failure))
+def start(place, failing, failure="exit 2"):
+    """Run upkeep with a stub for its steps. The step `failing` ends with the shell command `failure`."""
+
+    def step(call):
+        ending = failure if call.args[0] == failing else "true"
+        return Exec(["sh", "-c", f'! read -r _ && echo ran "$0" && {ending}', call.args[0]])  # stdin must be empty
+
+    Stub(place / "step", {"* -i prod": step})
     program = f"from holdfast_cli.deploy import main; main.paths.DEPLOY = '{place}/step'; raise SystemExit(main.main())"
     command = [sys.executable, "-c", program, "upkeep", "-i", "prod"]
     return subprocess.Popen(command, cwd=ROOT / "cli", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -37,7 +36,7 @@ def test_upkeep_stops_at_the_first_failure(tmp_path, failing, code):
 
 
 def test_sigterm_ends_the_running_step_and_starts_no_other(tmp_path):
-    process = start(tmp_path, "images", "signal.pause()")
+    process = start(tmp_path, "images", "exec sleep 600")
     assert "ran images\n" in process.stdout
     process.terminate()
     assert "ran " not in process.communicate(timeout=60)[0] and process.returncode == 128 + signal.SIGTERM

@@ -6,28 +6,32 @@ import subprocess
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
+from tests.support.stubs import Exec, Reply, Stub
 
-DOCKER = """#!/bin/sh
-if [ "$1" = ps ]; then cat "$RUNNING"; elif [ "$1" = logs ]; then printf 'one\\ntwo of %s\\n' "$4"; else echo "$@"; fi
-"""
 FACTS = " ".join(f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT"))
+IN_INSTANCE = "exec --interactive * app_* holdfast *"
 ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "app_cp_1", "app_ap_1", "edge"]
 
 
-def run_wrapper(place, running, *arguments, docker=DOCKER):
-    write_program(place / "docker", docker)
-    (place / "running").write_text("".join(f"{name}\n" for name in running))
+def variable(name):
+    """Docker rules by which `holdfast` prints one of its environment variables."""
+    return {IN_INSTANCE: lambda call: call.env[name]}
+
+
+def run_wrapper(place, running, *arguments, docker=None):
+    rules = {"ps *": "\n".join(running), "logs --tail 5 *": lambda call: f"one\ntwo of {call.args[-1]}"}
+    rules |= dict.fromkeys([IN_INSTANCE, "exec backup_* holdfast *", "compose run *"], lambda call: call.line)
+    Stub(place / "docker", rules | {"exec db_g? sh -c *": ""}).add(docker or {})
     script = (ROOT / "roles/app/files/holdfast").read_text()
     (place / "holdfast").write_text(script.replace("/opt/holdfast", str(place)).replace("/etc/holdfast", str(place)))
-    env = os.environ | {"PATH": f"{place}:{os.environ['PATH']}", "RUNNING": str(place / "running")}
+    env = os.environ | {"PATH": f"{place}:{os.environ['PATH']}"}
     done = subprocess.run(["sh", place / "holdfast", *arguments], env=env, capture_output=True, text=True)
     return done.returncode, (done.stdout + done.stderr).strip()
 
 
 @pytest.mark.parametrize("command", ["health", "slow"])
 def test_health_and_slow_receive_the_container_list(tmp_path, command):
-    container = DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_CONTAINERS"')
+    container = variable("HOLDFAST_CONTAINERS")
     code, output = run_wrapper(tmp_path, ALL, command, docker=container)
     assert code == 0 and output.splitlines() == ALL
     assert run_wrapper(tmp_path, ALL, "region", "status", docker=container) == (0, "")
@@ -35,7 +39,7 @@ def test_health_and_slow_receive_the_container_list(tmp_path, command):
 
 def test_health_receives_the_deployment_description(tmp_path):
     (tmp_path / "deployment.json").write_text('{"host": "a1"}')
-    assert run_wrapper(tmp_path, ALL, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_DEPLOYMENT"')) == (0, '{"host": "a1"}')
+    assert run_wrapper(tmp_path, ALL, "health", docker=variable("HOLDFAST_DEPLOYMENT")) == (0, '{"host": "a1"}')
 
 
 def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containers(tmp_path):
@@ -46,7 +50,7 @@ def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containe
         "db_g2 Up 2 seconds",
         "edge Exited (0) 2 days ago",
     ]
-    code, output = run_wrapper(tmp_path, running, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_LAST_WORDS"'))
+    code, output = run_wrapper(tmp_path, running, "health", docker=variable("HOLDFAST_LAST_WORDS"))
     assert code == 0 and [line.strip() for line in output.splitlines()] == [
         f"{name} one two of {name}" for name in ("db_g1", "db_g2", "edge")
     ]
@@ -54,39 +58,35 @@ def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containe
 
 def test_a_token_file_on_the_host_is_passed_through_stdin(tmp_path):
     (tmp_path / "token").write_text("secret of an admin")
-    docker = DOCKER.replace('echo "$@"', 'echo "$@"; cat')
+    docker = {IN_INSTANCE: lambda call: Exec(["sh", "-c", 'echo "$0"; cat', call.line])}
     code, output = run_wrapper(tmp_path, ["app_cp_1"], "breaker", "db_g1", "--auto", "--token-file", str(tmp_path / "token"), docker=docker)
     assert code == 0 and output.endswith("app_cp_1 holdfast breaker db_g1 --auto --token-file /dev/stdin\nsecret of an admin"), output
 
 
 def test_a_read_only_command_is_retried_if_its_instance_is_killed(tmp_path):
-    stopped = DOCKER.replace('echo "$@"', 'echo "$@" >> "$RUNNING.asked"; exit 137')
+    calls = []
+    stopped = {"exec *": calls.append, IN_INSTANCE: Reply(code=137)}
     assert run_wrapper(tmp_path, ["app_cp_1"], "health", docker=stopped)[0] == 137
-    assert len((tmp_path / "running.asked").read_text().splitlines()) == 2
+    assert len(calls) == 2
     assert run_wrapper(tmp_path, ["app_cp_1"], "repair", "--all", docker=stopped)[0] == 137
-    assert len((tmp_path / "running.asked").read_text().splitlines()) == 3, "only read-only commands are retried"
+    assert len(calls) == 3, "only read-only commands are retried"
 
 
-#: A fake redis-cli, and a fake `docker` that runs the command for db_g1 locally.
-REDIS = """#!/bin/sh
-case "$*" in
-  *latest) printf 'aof-fsync-always\\n1797974461\\n150\\n300\\n' ;;
-  *len) echo 7 ;;
-  *persistence) printf 'loading:0\\r\\naof_rewrite_in_progress:1\\r\\n' ;;
-esac
-"""
-DOCKER_EXEC = """#!/bin/sh
-if [ "$1" = ps ]; then cat "$RUNNING"; exit; fi
-if [ "$2" = db_g1 ]; then exec sh -c "$(printf '%s' "$5" | sed "s|/data|$(dirname "$RUNNING")|g")"; fi
-if [ "$2" = db_g2 ]; then exit 1; fi
-echo "$HOLDFAST_NODES"
-"""
+REDIS = {
+    "--raw latency latest": "aof-fsync-always\n1797974461\n150\n300",
+    "--raw slowlog len": "7",
+    "--raw info persistence": "loading:0\r\naof_rewrite_in_progress:1\r\n",
+}
 
 
 def test_slow_receives_node_and_disk_measurements(tmp_path):
     """A node whose container does not respond is listed without measurements."""
-    write_program(tmp_path / "redis-cli", REDIS)
-    code, output = run_wrapper(tmp_path, ["db_g1", "db_g2", "app_cp_1"], "slow", docker=DOCKER_EXEC)
+    Stub(tmp_path / "redis-cli", REDIS)
+    docker = variable("HOLDFAST_NODES") | {
+        "exec db_g1 sh -c *": lambda call: Exec(["sh", "-c", call.args[-1].replace("/data", str(tmp_path))]),
+        "exec db_g2 sh -c *": Reply(code=1),
+    }
+    code, output = run_wrapper(tmp_path, ["db_g1", "db_g2", "app_cp_1"], "slow", docker=docker)
     lines = output.splitlines()
     assert code == 0 and lines[:4] == [
         "db_g1",
@@ -96,11 +96,11 @@ def test_slow_receives_node_and_disk_measurements(tmp_path):
     ], output
     assert lines[4].startswith("db_g1 sync 2560 bytes") and " copied, " in lines[4], output
     assert lines[5:] == ["db_g2"] and not (tmp_path / ".slow").exists(), output
-    assert run_wrapper(tmp_path, ["db_g1", "app_cp_1"], "health", docker=DOCKER_EXEC) == (0, "")
+    assert run_wrapper(tmp_path, ["db_g1", "app_cp_1"], "health", docker=docker) == (0, "")
 
 
 def test_without_access_to_docker_the_error_suggests_sudo(tmp_path):
-    code, output = run_wrapper(tmp_path, ["app_cp_1"], "health", docker="#!/bin/sh\nexit 1\n")
+    code, output = run_wrapper(tmp_path, ["app_cp_1"], "health", docker={"ps *": Reply(code=1)})
     assert code == 2 and "sudo holdfast" in output
 
 
@@ -127,7 +127,7 @@ def test_a_backup_command_without_a_node_fails_and_lists_the_nodes(tmp_path):
 
 def test_the_terminal_flag_is_set_unless_output_is_piped(tmp_path):
     assert "HOLDFAST_TERMINAL" not in run_wrapper(tmp_path, ALL, "region", "auto")[1]
-    env = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "RUNNING": str(tmp_path / "running")}
+    env = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     command = ["sh", tmp_path / "holdfast", "region", "auto"]
     screen, tty = os.openpty()
     with os.fdopen(screen) as shown, os.fdopen(tty, "w") as stream:

@@ -6,13 +6,9 @@ import subprocess
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
+from tests.support.stubs import Reply, Stub
 
-#: A fake `docker`. It prints the image's label, or two lines for a node: its automatic failover setting and its incarnation.
-DOCKER = """#!/bin/sh
-cd "$(dirname "$0")"
-if [ "$1" = image ]; then cat label; else cat "$2"; fi
-"""
+#: A node's automatic failover setting, and its incarnation.
 OFF, ARMED = "off 3 abc\nabc\n", "on 3 abc\nabc\n"
 
 
@@ -31,11 +27,8 @@ OFF, ARMED = "off 3 abc\nabc\n", "on 3 abc\nabc\n"
     ],
 )
 def test_an_older_image_starts_only_while_failover_is_off(tmp_path, label, witness, node, code):
-    write_program(tmp_path / "docker", DOCKER)
-    (tmp_path / "label").write_text(f"{label}\n")
-    (tmp_path / "db_g1").write_text(OFF)
-    if node is not None:
-        (tmp_path / "db_g2").write_text(node)
+    rules = {"image inspect *": label, "exec db_g1 redis-cli *": OFF, "exec db_g2 redis-cli *": node or Reply(code=1)}
+    Stub(tmp_path / "docker", rules)
     command = [ROOT / "roles/app/files/leases.sh", "image", witness, "db_g1", "db_g2"]
     done = subprocess.run(command, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"}, capture_output=True, text=True)
     assert (done.returncode, "db_g2" in done.stdout) == (code, code != 0)

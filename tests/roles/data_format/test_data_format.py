@@ -11,11 +11,12 @@ import yaml
 from holdfast_ops.rollout import data_format
 
 from tests.support import ROOT
+from tests.support.containers import redis_cli
 from tests.support.loaded_ansible import playbook
 from tests.support.plays import LOCAL
-from tests.support.programs import write_program
 from tests.support.redis_tasks import running_node
 from tests.support.role_modules import copy_common, load
+from tests.support.stubs import Call, Reply, Stub
 
 EMPTY = {"stored": 1, "deployed": False, "recovering": False}
 OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, "stored": 2}, EMPTY | {"deployed": True, "recovering": True}
@@ -46,7 +47,7 @@ def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypat
     rules = re.search(r"(?m)^user service .*}} (.*)", (ROOT / "roles/redis_node/templates/users.acl.j2").read_text())[1].split()
     with running_node(tmp_path / "node") as node:
         port = node.get_connection_kwargs()["port"]
-        write_program(tmp_path / "docker", f'#!/bin/sh\n[ "$1" = ps ] && echo app_cp_1 2 && exit\nshift 5; exec redis-cli -p {port} "$@"\n')
+        Stub(tmp_path / "docker", {"ps *": "app_cp_1 2", "exec db_g1 *": redis_cli(port), "exec app_cp_1 *health*": ""})
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
         node.execute_command("ACL", "SETUSER", "service", *rules, "-zadd")
         before = module.survey(["db_g1"])
@@ -58,19 +59,28 @@ def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypat
 
 
 IMAGES = {name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}" for name, digit in (("old", "a"), ("new", "b"), ("tfstate", "c"))}
-DOCKER = f"""#!/bin/bash
-compose=$HOST_ROOT/opt/holdfast/app.yaml
-case "$*" in
-  "image inspect"*{"b" * 64}) echo '{{"io.holdfast.data-format":"2"}}' ;;
-  "image inspect"*{"c" * 64}) echo '{{"io.holdfast.data-format":"2","io.holdfast.tfstate":"1"}}' ;;
-  "image inspect"*) echo null ;;
-  ps*data-format*) cat "$HOST_ROOT/containers" ;;
-  ps*) echo "app_cp_1 $(sed -n 's/^  image: //p' "$compose") $(sed -n 's/^  RELEASE: "\\(.*\\)"/\\1/p' "$compose")" ;;
-  *dryrun*) echo OK ;;
-  *health*) grep -q 'DATA_FORMAT: "2"' "$compose" && echo '{{"data_format":2}}' ;;
-  *hget*) grep -qs DATA_FORMAT "$compose" && echo complete ;;
-esac
-"""
+
+
+def deployed(call: Call, key: str) -> str:
+    """A value from the Compose file of the calling host, or an empty string."""
+    file = Path(call.env["HOST_ROOT"], "opt/holdfast/app.yaml")
+    found = file.exists() and re.search(rf'(?m)^  {key}: "?([^"\n]*)', file.read_text())
+    return found[1] if found else ""
+
+
+DOCKER = {
+    f"image inspect * {IMAGES['new']}": '{"io.holdfast.data-format":"2"}',
+    f"image inspect * {IMAGES['tfstate']}": '{"io.holdfast.data-format":"2","io.holdfast.tfstate":"1"}',
+    "image inspect *": "null",
+    "image tag *": "",
+    "ps *data-format*": lambda call: Path(call.env["HOST_ROOT"], "containers").read_text(),
+    "ps *": lambda call: f"app_cp_1 {deployed(call, 'image')} {deployed(call, 'RELEASE')}",
+    "exec db_* dryrun *": "OK",
+    "exec db_* role": "master",
+    "exec app_*health*": lambda call: '{"data_format":2}' if deployed(call, "DATA_FORMAT") == "2" else Reply(code=1),
+    "exec db_* hget *": lambda call: "complete" if deployed(call, "DATA_FORMAT") else Reply(code=1),
+    "exec db_* hmget holdfast:guard *": "",
+}
 #: Role app's tasks, except those that need Docker or root.
 CONFIGURE = [
     {"ansible.builtin.import_tasks": "compatible.yml"},
@@ -100,7 +110,7 @@ class Deployment:
             (place / f"roles/{entry}.yml").write_text("[]")
         (place / "runbooks").mkdir()
         (place / "runbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
-        write_program(place / "docker", DOCKER)
+        Stub(place / "docker", DOCKER)
         self.hosts = {name: {"zone": name, "address": f"192.0.2.{number}"} for number, name in enumerate("abc", 1)}
         for name in self.hosts:
             for directory in ("opt/holdfast", "etc/holdfast/edge"):
@@ -159,7 +169,7 @@ def passes(result: tuple[int, str]) -> str:
     [("old", 1, [], ""), ("old", 2, [], "holdfast-deploy images"), ("old", 1, ["billing"], "token revoke"), ("new", 2, ["billing"], "")],
 )
 def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(tmp_path, monkeypatch, image, data_format, limited, hint):
-    write_program(tmp_path / "docker", DOCKER)
+    Stub(tmp_path / "docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     refusal = load("_common", "data_format_host").refusal(IMAGES[image], data_format, limited)
     assert hint in refusal and bool(refusal) == bool(hint)

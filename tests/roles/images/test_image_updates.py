@@ -1,4 +1,4 @@
-"""Which images are rebuilt for security updates, and which are removed afterwards. A script stands in for Docker; the registry is real."""
+"""Which images are rebuilt for security updates, and which are removed afterwards. A stub stands in for Docker; the registry is real."""
 
 import hashlib
 import json
@@ -13,11 +13,13 @@ import yaml
 from holdfast_ops.rollout import image_updates
 
 from tests.support import ROOT
-from tests.support.local_servers import certificate, create_ca, free_port, listens, until
+from tests.support.local_servers import certificate, create_ca, free_port, listens
 from tests.support.plays import run_play
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 from tests.support.role_modules import load
 from tests.support.role_rendering import render
+from tests.support.stubs import Exec, Stub
+from tests.support.waiting import wait_for
 
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
 LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}
@@ -42,8 +44,16 @@ def test_images_with_updates_are_rebuilt_unless_that_repeats_a_rollback(left, se
 
 @pytest.mark.parametrize(("redis", "code"), [("5:8.2.0-1", 2), pytest.param("5:8.0.5-1+deb13u1", 0, marks=pytest.mark.long)])
 def test_the_role_rebuilds_redis_only_within_its_release_series(tmp_path, redis, code):
-    answers = f"*' node@1 '*) printf 'deb\tredis-server\t5:8.0.2-3\tamd64\n{PENDING}' ;; *' app@2 '*) exit 125 ;;"
-    write_program(tmp_path / "docker", f'#!/bin/sh\ncat > /dev/null\ncase "$*" in {answers} esac\n')
+    def inspection(output="", code=0):
+        """Reads the script first, or Ansible could get a broken pipe."""
+        return Exec(["sh", "-c", f'cat > /dev/null; printf %s "$0"; exit {code}', output])
+
+    rules = {
+        "run * node@1 *": inspection(f"deb\tredis-server\t5:8.0.2-3\tamd64\n{PENDING}"),
+        "run * app@2 *": inspection(code=125),
+        "run *@1 *": inspection(),
+    }
+    Stub(tmp_path / "docker", rules)
     [guard] = [task for task in yaml.safe_load((ROOT / "roles/images/tasks/build.yml").read_text()) if "ansible.builtin.assert" in task]
     tasks = [
         {"ansible.builtin.import_role": {"name": "images", "tasks_from": "refresh"}},
@@ -76,7 +86,7 @@ class Registry:
         text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")
         self.config.write_text(text.replace("/etc/docker/registry", f"{place}/registry.ops1"))
         self.process = subprocess.Popen(["docker-registry", "serve", self.config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until(lambda: listens(port), "the registry did not start")
+        wait_for("the registry listens", lambda: listens(port))
         tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.ca))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), tls)
 
@@ -117,16 +127,16 @@ def test_pruning_keeps_recorded_used_and_foreign_images(tmp_path):
         named = {name: f"{registry.address}/holdfast/app@{digest}" for name, (digest, _) in pushed.items()}
         images = [{"Id": name, "RepoDigests": [reference], "RepoTags": []} for name, reference in named.items()]
         images.append({"Id": "foreign", "RepoDigests": ["postgres@sha256:1"], "RepoTags": ["postgres:17"]})
-        answers = {"*\\ ls*": "echo 1", "image\\ inspect*": f"echo '{json.dumps(images)}'", "container*": """echo '[{"Image": "used"}]'"""}
-        cases = " ".join(f"{pattern}) {answer} ;;" for pattern, answer in answers.items())
-        write_program(tmp_path / "docker", f'#!/bin/sh\ncase "$*" in {cases} *) echo "$*" >> {tmp_path}/changes ;; esac\n')
+        changes = ["image rm --force old", "builder prune --all --force"]
+        rules = {"* ls *": "1", "image inspect *": json.dumps(images), "container inspect *": '[{"Image": "used"}]'}
+        docker = Stub(tmp_path / "docker", rules | dict.fromkeys(changes, ""))
         text = (ROOT / "roles/images/tasks/prune.yml").read_text().replace("/etc/docker/registry/config.yml", str(registry.config))
         tasks = yaml.safe_load(text.replace("/etc/docker/certs.d/{{ images_registry_address }}/ca.crt", str(registry.ca)))
         given = {"images_kept": [named["previous"], named["current"]], "images_registry_is_here": True, "images_lock_file": ""}
         given |= {"images_registry_address": registry.address, "images_registry_username": "u", "images_registry_password": "secret"}
         environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "ANSIBLE_LIBRARY": f"{ROOT}/roles/images/library"}
         succeeded(run_play(tmp_path, {"tasks": tasks}, variables=given, **environment))
-        assert (tmp_path / "changes").read_text().splitlines() == ["image rm --force old", "builder prune --all --force"]
+        assert docker.called("* --force*") == changes
         for name, (manifest, layer) in pushed.items():
             statuses = {registry.request("GET", path).status for path in (f"manifests/{manifest}", f"blobs/{layer}")}
             assert statuses == {404 if name == "old" else 200}, name

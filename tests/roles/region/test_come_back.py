@@ -7,8 +7,9 @@ import shutil
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
+from tests.support.containers import LIST_RUNNING
 from tests.support.runs import Runs
+from tests.support.stubs import Reply, Stub
 
 EXPORT = [{"class": "safe"}, *[{"class": "safe", "drill": True}] * 6, {"class": "conflict"}, {"found": {"cp": {"safe": 1, "conflict": 1}}}]
 REPLAYED = {"replayed": 4, "already": 1, "changed": 2, "changed_keys": ["a\u202e", "{{ b }}"], "left": {"conflict": 1}}
@@ -39,10 +40,9 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
     role = shutil.copytree(ROOT / "roles/region", tmp_path / "runbooks/roles/region")
     for skipped in ("fence", "start", "observe"):
         (role / f"tasks/{skipped}.yml").write_text("[]")
-    script = "#!/bin/sh\n[ $1 != ps ] || exec echo app_cp_1\ncat <<'END'\n"
-    write_program(tmp_path / "docker", script + "\n".join(map(json.dumps, EXPORT)) + "\nEND\n")
-    only_with_drills = 'case "$*" in *--drills*) ;; *) exit 2;; esac'
-    write_program(tmp_path / "holdfast", f"#!/bin/sh\n{only_with_drills}\nprintf %s '{json.dumps(REPLAYED)}'\nexit {replay_exit}\n")
+    export = "\n".join(map(json.dumps, EXPORT))
+    Stub(tmp_path / "docker", {LIST_RUNNING: "app_cp_1", "exec app_cp_1 holdfast region compare *": export})
+    Stub(tmp_path / "holdfast", {"*--drills*": Reply(json.dumps(REPLAYED), code=replay_exit)})
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     files = ("region_export_file", "drill_replay_file", "drill_directory", "drill_ca_file", "drill_authorization_file")
     given = dict.fromkeys(files, str(tmp_path / "export")) | {

@@ -2,37 +2,28 @@
 
 import json
 import shutil
+from fnmatch import fnmatchcase
 
 import pytest
 
 from tests.support import ROOT
+from tests.support.containers import LIST_RUNNING
 from tests.support.plays import run
-from tests.support.programs import write_program
 from tests.support.role_modules import copy_common
+from tests.support.stubs import Reply, Stub
 
-#: A fake `docker` that logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
-DOCKER = """#!/usr/bin/env python3
-import json, pathlib, sys
-place = pathlib.Path(__file__).parent
-if "ps" in sys.argv:
-    print("app_cp_1")
-    sys.exit(0)
-if "status" in sys.argv:
-    print((place / "status").read_text())
-    sys.exit(0)
-word = next(word for word in sys.argv if word in ("fence", "unfence")) + (" by run" if "compose" in sys.argv else "")
-with (place / "asked").open("a") as asked:
-    asked.write(word + "\\n")
-code, out, err = json.loads((place / "answers").read_text())[word]
-print(out)
-print(err, file=sys.stderr)
-sys.exit(code)
-"""
-FENCED = [0, '{"epoch": 7}', ""]
-LATE = [3, '{"epoch": 7}', "holdfast region: fenced, but not shown within 10 s by the other region's db_g2"]
-OPEN = [0, "{}", ""]
-NO_SERVICE = [1, "", "Error response from daemon: container app_cp_1 is not running"]
-REFUSED = [6, "{}", "holdfast region: only no node of the other region shows that it was not promoted; nothing was changed"]
+PATTERNS = {
+    "fence": "exec app_cp_1 holdfast region fence *",
+    "unfence": "exec app_cp_1 holdfast region unfence *",
+    "fence by run": "compose run * region fence *",
+}
+FENCED = Reply('{"epoch": 7}')
+LATE = Reply('{"epoch": 7}', stderr="holdfast region: fenced, but not shown within 10 s by the other region's db_g2", code=3)
+OPEN = Reply("{}")
+NO_SERVICE = Reply(stderr="Error response from daemon: container app_cp_1 is not running", code=1)
+REFUSED = Reply(
+    "{}", stderr="holdfast region: only no node of the other region shows that it was not promoted; nothing was changed", code=6
+)
 
 
 REPLICA = {"reachable": True, "role": "replica", "link": "up"}
@@ -48,11 +39,9 @@ def hand_over(place, monkeypatch, peers=(REPLICA, REPLICA), entry="hand_over", f
     module.write_text(module.read_text().replace("/opt/holdfast", str(place)))
     variables = place / "roles/region/vars/main.yml"
     variables.write_text(variables.read_text().replace("fence_seconds: 20", f"fence_seconds: {fence_seconds}"))
-    write_program(place / "docker", DOCKER)
-    (place / "answers").write_text(json.dumps({name.replace("_", " "): answer for name, answer in answers.items()}))
-    (place / "status").write_text(
-        json.dumps({"region": "east", "nodes": {}, "peers": {f"db_g{n}": peer for n, peer in enumerate(peers, 1)}})
-    )
+    status = {"region": "east", "nodes": {}, "peers": {f"db_g{n}": peer for n, peer in enumerate(peers, 1)}}
+    docker = Stub(place / "docker", {LIST_RUNNING: "app_cp_1", "exec * region status*": json.dumps(status)})
+    docker.add({PATTERNS[name.replace("_", " ")]: answer for name, answer in answers.items()})
     monkeypatch.setenv("PATH", str(place), prepend=":")
     task = {"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}, "name": "Hand over"}
     given = {"region": "east", "region_other": "west", "region_epoch": 7, "region_reason": "a planned move", "region_nodes": []}
@@ -60,7 +49,7 @@ def hand_over(place, monkeypatch, peers=(REPLICA, REPLICA), entry="hand_over", f
     after = {"name": "Go on", "ansible.builtin.debug": {"msg": "WENT ON"}}
     play = {"hosts": "zones", "any_errors_fatal": True, "vars": given, "tasks": [task, after]}
     code, output = run(place, play, {"one": {}, "two": {}, "three": {}})
-    commands = (place / "asked").read_text().split("\n")[:-1] if (place / "asked").exists() else []
+    commands = [name for line in docker.called() for name, pattern in PATTERNS.items() if fnmatchcase(line, pattern)]
     assert ("WENT ON" in output) == (code == 0), output
     return code, commands, output
 
@@ -87,7 +76,7 @@ def test_the_fence_is_lifted_if_it_does_not_replicate_in_time(tmp_path, monkeypa
 
 
 def test_a_node_that_does_not_vote_after_the_rollback_is_reported(tmp_path, monkeypatch):
-    missed = [3, "{}", "holdfast region: db_g3: the fence never got there"]
+    missed = Reply("{}", stderr="holdfast region: db_g3: the fence never got there", code=3)
     code, _commands, output = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=missed)
     assert code != 0 and "serving again. holdfast region: db_g3: the fence never got there" in output
 
@@ -99,11 +88,13 @@ def test_a_failed_unfence_reports_that_the_region_refuses_clients(tmp_path, monk
     assert "holdfast region unfence --epoch 7 --confirm east" in output and "east is serving" not in output
 
 
-@pytest.mark.parametrize("answer", [[2, "", "holdfast: unrecognized arguments: --copies 10"], REFUSED], ids=["old service", "refused"])
+@pytest.mark.parametrize(
+    "answer", [Reply(stderr="holdfast: unrecognized arguments: --copies 10", code=2), REFUSED], ids=["old service", "refused"]
+)
 def test_a_rejected_fence_needs_no_rollback(tmp_path, monkeypatch, answer):
     code, commands, output = hand_over(tmp_path, monkeypatch, fence=answer)
     assert code != 0 and commands == ["fence"], output
-    assert f"{answer[2]} Nothing was switched, and east is serving." in output
+    assert f"{answer.stderr} Nothing was switched, and east is serving." in output
 
 
 def test_the_fence_is_retried_in_a_temporary_container_if_the_instance_stopped(tmp_path, monkeypatch):

@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
+from tests.support.containers import LIST_RUNNING
 from tests.support.plays import run_play
-from tests.support.programs import write_program
+from tests.support.stubs import Reply, Stub
 
 IDENTICAL = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
 MISSED = {"healable": 2, "unread": {}, "text": "2 keys of 7 are not alike:\nNext: holdfast compare --heal\n"}
@@ -22,14 +23,13 @@ UNREACHABLE = {
 
 def play(place: Path, entry: str, code: int, report: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
     """Return (exit code, Ansible's output, the arguments passed to `docker`)."""
-    listing = '#!/bin/sh\n[ "$1" != ps ] || exec echo app_cp_1'
-    write_program(place / "docker", f'{listing}\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/report\nexit {code}\n')
-    (place / "report").write_text(json.dumps(report))
+    rules = {LIST_RUNNING: "app_cp_1", "exec app_cp_1 holdfast compare *": Reply(json.dumps(report), code=code)}
+    docker = Stub(place / "docker", rules)
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
     known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}
     path = f"{place}:{os.environ['PATH']}"
     done = run_play(place, {"tasks": tasks}, "-e", json.dumps(given), hosts={"a1": None}, variables=known, PATH=path)
-    called = (place / "called").read_text().splitlines()
+    called = [word for call in docker.calls if call.args[0] == "exec" for word in call.args]
     return done.returncode, " ".join((done.stdout + done.stderr).split()), called
 
 

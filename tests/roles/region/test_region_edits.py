@@ -8,22 +8,12 @@ import pytest
 from holdfast_ops.region import edits as edits_filters
 
 from tests.support import ROOT
+from tests.support.containers import LIST_RUNNING, redis_cli
 from tests.support.plays import run_play
-from tests.support.programs import write_program
 from tests.support.redis_tasks import node, port_of
 from tests.support.role_modules import load
+from tests.support.stubs import Reply, Stub
 
-#: A fake `docker` that reports each host's running nodes and its service settings.
-DOCKER = """#!/bin/sh
-cd "{place}/$HOST" 2> /dev/null || exit 1
-case "$1 $2" in
-  "ps --format") cat names ;;
-  "ps --filter=status=running") echo app_cp_1 ;;
-  "container inspect") cat env 2> /dev/null ;;
-  "exec app_cp_1") cat ../status ;;
-  exec*) port=$(cat "$2"); shift 5; exec redis-cli -p "$port" "$@" ;;
-esac
-"""
 PLAY = [
     {
         "hosts": "all",
@@ -43,20 +33,25 @@ class Hosts:
 
     def __init__(self, place, names):
         self.place, self.running = place, []
-        write_program(place / "docker", DOCKER.format(place=place))
+        self.ports, self.containers, self.settings = {}, {}, {}
+        rules = {
+            "ps --format *": lambda call: self.containers.get(call.env["HOST"], Reply(code=1)),
+            "container inspect * app_cp_1": lambda call: self.settings.get(call.env["HOST"], Reply(code=1)),
+            "exec db_g? timeout 3 redis-cli *": lambda call: redis_cli(self.ports[call.args[1]])(call),
+        }
+        self.docker = Stub(place / "docker", rules)
         for host, name in zip("abcde", names, strict=False):
             (place / host).mkdir()
             process, client = node(place / host / "data")
             self.running.append(process)
             guard = {"state": "member", "region": "east", "node": name, "region_epoch": 1, "membership_epoch": 1, "nodes": ",".join(names)}
             client.hset("holdfast:guard", mapping=guard | {"confirmed": client.info("server")["run_id"]})
-            (place / host / name).write_text(str(port_of(client)))
-            (place / host / "names").write_text(f"app_cp_1\n{name}\n")
+            self.ports[name], self.containers[host] = port_of(client), f"app_cp_1\n{name}"
             self.serves_with(host, names)
 
     def serves_with(self, host, names, region="east"):
         settings = ["PATH=/bin", f"REGION={region}", "NODES=" + ",".join(f"{n}=192.0.2.1:6379" for n in names)]
-        (self.place / host / "env").write_text(json.dumps(settings))
+        self.settings[host] = json.dumps(settings)
 
     def stop(self):
         for process in self.running:
@@ -107,8 +102,8 @@ def test_removing_zones_is_refused_even_with_nodes_down_or_with_check_and_limit(
 
 def test_an_edit_is_detected_from_the_settings_if_guards_have_no_node_list(deployed):
     hosts = deployed(THREE)
-    for place in (hosts.place / "a/db_g1", hosts.place / "b/db_g2", hosts.place / "c/db_g3"):
-        subprocess.run(["redis-cli", "-p", place.read_text(), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True)
+    for port in hosts.ports.values():
+        subprocess.run(["redis-cli", "-p", str(port), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True)
     passed, output = hosts.site(FIVE)
     assert not passed and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in output, output
     assert hosts.site(THREE)[0]
@@ -116,8 +111,6 @@ def test_an_edit_is_detected_from_the_settings_if_guards_have_no_node_list(deplo
 
 def test_a_runbook_refuses_an_undeployed_edit_before_fencing(deployed):
     hosts = deployed(())
-    for host in "abcde":
-        (hosts.place / host).mkdir()
     follower = {
         "reachable": True,
         "role": "replica",
@@ -127,7 +120,8 @@ def test_a_runbook_refuses_an_undeployed_edit_before_fencing(deployed):
         "region_epoch": 1,
         "lag_seconds": 0.1,
     }
-    (hosts.place / "status").write_text(json.dumps({"region": "east", "epoch": 1, "nodes": dict.fromkeys(FIVE, follower), "peers": {}}))
+    status = {"region": "east", "epoch": 1, "nodes": dict.fromkeys(FIVE, follower), "peers": {}}
+    hosts.docker.add({LIST_RUNNING: "app_cp_1", "exec app_cp_1 holdfast region status*": json.dumps(status)})
     passed, output = hosts.site(THREE, tasks="plan")
     assert not passed and "db_g1, db_g2, db_g3 in east, but db_g1, db_g2, db_g3, db_g4, db_g5" in output, output
     assert hosts.site(FIVE, tasks="plan")[0]
