@@ -1,6 +1,5 @@
 """A zone host that is also the operations host gets the configuration of both, without conflicts."""
 
-import os
 import shutil
 import stat
 
@@ -9,7 +8,8 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.host_variables import add_vault, resolve
-from tests.support.redis_tasks import run, task
+from tests.support.plays import entry_point
+from tests.support.redis_tasks import run
 
 SHARED, OTHER = "a1.east.example.net", "b1.east.example.net"
 
@@ -57,16 +57,11 @@ def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)
-    opened, made = (task("data_directory", name) for name in ("Make the parent", "Create the node's directories"))
-    made["loop"] = made["loop"][:1]  # skip the other directories, which are real system paths on this machine
-    made["loop"][0]["owner"] = str(os.getuid())
     given = {"redis_node_data_directory": str(above / "redis"), "node": {"name": "db_g1"}}
-    done = run(tmp_path, [opened, made], {"a1": {"db_g1": 1}}, **given)
+    done = run(tmp_path, [entry_point("redis_node", "data_directory")], {"a1": {"db_g1": 1}}, **given)
     assert done.returncode == 0, done.stdout
     assert above.stat().st_mode & stat.S_IXOTH
+    if not before:
+        (tmp_path / "ordinary").mkdir()
+        assert above.stat().st_mode == (tmp_path / "ordinary").stat().st_mode | 0o111, "it must not get the node's mode"
     assert not (above / "redis/db_g1").stat().st_mode & 0o077
-
-
-def test_the_parent_is_made_traversable_before_the_node_directories_are_created():
-    names = [each["name"] for each in yaml.safe_load((ROOT / "roles/redis_node/tasks/data_directory.yml").read_text())]
-    assert names.index("Make the parent of the data directory traversable") < names.index("Create the node's directories")

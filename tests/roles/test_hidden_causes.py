@@ -3,33 +3,32 @@
 import os
 
 import pytest
-import yaml
 from holdfast_cli.playbook import Watcher
 
-from tests.support import ROOT, redis_tasks
-from tests.support.plays import run_play
-from tests.support.programs import write_program
+from tests.support import redis_tasks
+from tests.support.containers import redis_cli
+from tests.support.plays import entry_point, run_play
+from tests.support.role_modules import copy_role
+from tests.support.stubs import Exec, Reply, Stub
 
 OLD, NEW = "the-old-secret-password", "the-new-secret-password"
 
 
-def tasks(file, first, count=2):
-    found = yaml.safe_load((ROOT / file).read_text())
-    found = found[0].get("tasks", found)
-    at = next(number for number, task in enumerate(found) if task["name"].startswith(first))
-    return found[at : at + count]
+@pytest.fixture(autouse=True)
+def passwords(monkeypatch):
+    monkeypatch.setenv("OLD", OLD)
+    monkeypatch.setenv("NEW", NEW)
+
+
+def without_secrets(done):
+    """Assert that no password was printed, and return (exit code, output)."""
+    assert OLD not in done.stdout + done.stderr and NEW not in done.stdout + done.stderr
+    return done.returncode, done.stdout
 
 
 def run(place, listed, verbosity="-vvv", **variables):
-    """Run the tasks, assert that no password is printed, and return (exit code, output).
-
-    The fake `docker exec` runs redis-cli against `variables['port']`.
-    """
-    write_program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
-    write_program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
-    done = run_play(place, {"vars": variables, "tasks": listed}, verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}")
-    assert OLD not in done.stdout + done.stderr and NEW not in done.stdout + done.stderr
-    return done.returncode, done.stdout
+    play = {"vars": variables, "tasks": listed}
+    return without_secrets(run_play(place, play, verbosity, PATH=f"{place}:{os.environ['PATH']}"))
 
 
 @pytest.fixture
@@ -39,9 +38,14 @@ def node(tmp_path):
 
 
 def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
-    listed = tasks("roles/rotation/tasks/refused.yml", "Try the old")
-    users = [{"name": "service", "old": "{{ lookup('env', 'OLD') }}", "new": "{{ lookup('env', 'NEW') }}"}]
-    given = {"port": redis_tasks.port_of(node), "rotation_nodes": ["db_g1"], "__rotation_users": users}
+    listed = [entry_point("rotation", "refused")]
+    Stub(tmp_path / "docker", {"exec --interactive db_g1 redis-cli": redis_cli(redis_tasks.port_of(node))})
+    store = {
+        "retired": {"redis_node_service_password": "{{ lookup('env', 'OLD') }}", "tokens": {}},
+        "given": {"redis_node_service_password": "{{ lookup('env', 'NEW') }}"},
+        "tokens": {},
+    }
+    given = {"rotation_nodes": ["db_g1"], "rotation_store_result": store}
     node.execute_command("ACL", "SETUSER", "service", "on", f">{OLD}", f">{NEW}")
     code, output = run(tmp_path, listed, **given)
     assert code == 2 and "db_g1" in output and "OK OK" in output, output
@@ -51,25 +55,30 @@ def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
 
 
 def test_the_redis_error_for_a_rejected_replication_password_is_shown(tmp_path, node):
-    listed = tasks("roles/redis_node/tasks/users.yml", "Set the replication password")
-    given = {"port": redis_tasks.port_of(node), "redis_node_replica_password": "{{ lookup('env', 'NEW') }}"}
-    given |= {
-        "__redis_node_observed": {"nodes": [{"name": "db_g1", "running": True}, {"name": "off", "running": False}]},
-        "__redis_node_users": {"results": [{"stat": {"checksum": "a"}}] * 2},
-        "__redis_node_users_loaded": {"results": [{"stdout": ""}] * 2},
-    }
-    assert run(tmp_path, listed, **given)[0] == 0 and node.config_get("masterauth") == {"masterauth": NEW}
+    def set_password():
+        port, password = redis_tasks.port_of(node), "{{ lookup('env', 'NEW') }}"
+        return without_secrets(redis_tasks.set_passwords(tmp_path, port, password, "-vvv", stopped=("off",)))
+
     node.execute_command("ACL", "SETUSER", "default", "-config")
-    code, output = run(tmp_path, listed, **given)
+    code, output = set_password()
     assert code == 2 and "NOPERM" in output, output
+    node.execute_command("ACL", "SETUSER", "default", "+config")
+    assert set_password()[0] == 0 and node.config_get("masterauth") == {"masterauth": NEW}
 
 
 def test_the_htpasswd_error_is_shown(tmp_path):
-    listed = tasks("roles/registry/tasks/configure.yml", "Write the password hash")
+    copy_role(tmp_path, "registry")
+    for name in ("holdfast/tls/registry/tls.crt", "holdfast/tls/registry/tls.key", "docker/registry/htpasswd"):
+        (tmp_path / "etc" / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "etc" / name).touch()
+    fails = Exec(["sh", "-c", "cat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1"])
+    htpasswd = Stub(tmp_path / "htpasswd", {"-v *": Reply(code=3), "-c *": fails})
+    listed = [entry_point("registry", "configure")]
     given = {"registry_username": "holdfast", "registry_password": "{{ lookup('env', 'NEW') }}"}
-    code, output = run(tmp_path, listed, **given, __registry_known={})
+    code, output = run(tmp_path, listed, **given)
     assert code == 2 and "cannot create file" in output, output
-    assert run(tmp_path, listed, **given, __registry_known={"rc": 0})[0] == 0
+    htpasswd.add({"-v *": ""})  # the stored hash is current
+    assert run(tmp_path, listed, **given)[0] == 0
 
 
 def test_site_shows_the_message_of_a_task_with_no_log(tmp_path):

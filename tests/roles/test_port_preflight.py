@@ -9,10 +9,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-import yaml
 
-from tests.support import ROOT
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
+from tests.support.role_modules import copy_role
 
 LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); sys.stdin.read()"
 
@@ -31,10 +30,9 @@ def listener(place: Path, name: str) -> Iterator[int]:
 
 
 def preflight(place: Path, role: str, **variables: object) -> subprocess.CompletedProcess[str]:
-    """Run the role's port check."""
-    tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/preflight.yml").read_text()) if "_listeners" in str(task)]
-    assert len(tasks) == 2
-    return run_play(place, {"vars": variables, "tasks": tasks}, hosts={"here": {}})
+    copy_role(place, role, skip=("compare",))
+    variables |= {f"redis_node_{user}_password": user * 8 for user in ("service", "operator", "replica")}
+    return run_play(place, {"vars": variables, "tasks": [entry_point(role, "preflight")]}, hosts={"here": {}})
 
 
 @pytest.mark.parametrize("role", ["edge", "redis_node"])
@@ -42,7 +40,8 @@ def test_preflight_refuses_ports_held_by_anything_but_docker(tmp_path, role):
     def check(first: int, second: int) -> subprocess.CompletedProcess[str]:
         if role == "edge":
             return preflight(tmp_path, role, edge_cp_port=first, edge_ap_port=second)
-        return preflight(tmp_path, role, redis_node_nodes=[{"name": "db_g1", "port": first}, {"name": "db_g2", "port": second}])
+        nodes = [{"name": f"db_g{n}", "address": "127.0.0.1", "port": port} for n, port in ((1, first), (2, second))]
+        return preflight(tmp_path, role, redis_node_nodes=nodes, redis_node_peers=[])
 
     with listener(tmp_path, "dockerd") as engine, listener(tmp_path, "docker-proxy") as proxy, listener(tmp_path, "nginx") as other:
         done = check(engine, proxy)

@@ -13,6 +13,11 @@ LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansibl
 HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 
 
+def entry_point(role: str, name: str) -> dict[str, Any]:
+    """A task that runs one of a role's task files. It needs only the variables that the file uses."""
+    return {"ansible.builtin.import_role": {"name": role, "tasks_from": name, "rolespec_validate": False}}
+
+
 def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any):
     """Write a playbook and an inventory into `place`, and run the playbook. `options` are passed on to `playbook()`.
 

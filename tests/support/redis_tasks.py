@@ -4,7 +4,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -14,16 +13,18 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.local_servers import free_port
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
 from tests.support.programs import write_program
+from tests.support.role_modules import copy_role
+from tests.support.stubs import Call, Exec, Rules, Stub
+from tests.support.waiting import wait_for
 
-#: A fake `docker exec`: logs the container's name, then runs the command locally with a redis-cli that connects to that node.
-DOCKER = """#!/bin/sh
-echo "$2" >> {place}/asked
-PATH={place}/$2:$PATH
-shift 2
-exec "$@"
-"""
+
+def answers(client: redis.Redis) -> bool:
+    try:
+        return bool(client.ping())
+    except redis.ConnectionError:  # includes BusyLoadingError
+        return False
 
 
 def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Redis]:
@@ -47,14 +48,12 @@ def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Red
     ]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
     client = redis.Redis(port=port, retry=None)
-    for _ in range(1200):
-        try:
-            client.ping()
-            return process, client
-        except redis.ConnectionError:  # includes BusyLoadingError
-            time.sleep(0.05)
-    process.kill()
-    raise AssertionError(f"no Redis at {port}")
+    try:
+        wait_for(f"Redis answers on port {port}", lambda: answers(client))
+    except AssertionError:
+        process.kill()
+        raise
+    return process, client
 
 
 @contextlib.contextmanager
@@ -72,27 +71,51 @@ def port_of(client: redis.Redis) -> int:
     return int(client.get_connection_kwargs()["port"])
 
 
-def task(file: str, name: str) -> dict[str, Any]:
-    """Return the role's task whose name starts with `name`."""
-    found = yaml.safe_load((ROOT / f"roles/redis_node/tasks/{file}.yml").read_text())
-    [one] = [each for each in found if each["name"].startswith(name)]
-    return dict(one)
-
-
 def run(
-    place: Path, tasks: list[dict[str, Any]], hosts: dict[str, dict[str, int]], engine: str = "", **given: Any
+    place: Path,
+    tasks: list[dict[str, Any]],
+    hosts: dict[str, dict[str, int]],
+    docker: Rules | None = None,
+    options: tuple[str, ...] = (),
+    **given: Any,
 ) -> subprocess.CompletedProcess[str]:
-    """Run `tasks` with the variables `given`. `hosts` is {host: {node: port}}. The fake `docker` runs the shell code `engine` first."""
+    """Run `tasks` with the variables `given`. `hosts` is {host: {node: port}}. `docker` adds rules to the stub."""
     variables = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text()) | given
-    if not (place / "files").exists():
-        (place / "files").symlink_to(ROOT / "roles/redis_node/files")
+    copy_role(place, "redis_node", skip=("record",))
     inventory: dict[str, Any] = {}
+
+    def in_container(call: Call) -> Exec:
+        """Run the command locally, with a redis-cli that connects to the container's node."""
+        name, *command = call.args[2 if call.args[1] == "--interactive" else 1 :]
+        return Exec(command, PATH=f"{place / name}:{call.env['PATH']}")
+
     for host, ports in hosts.items():
         nodes = [{"name": each, "address": "127.0.0.1", "port": port} for each, port in ports.items()]
         inventory[host] = {"redis_node_nodes": nodes, "redis_node_without": []}
         for each, port in ports.items():
             (place / each).mkdir(exist_ok=True)
+            (place / "etc/holdfast/redis" / each / "secrets").mkdir(parents=True, exist_ok=True)
             write_program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
-    write_program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
+    patterns = [f"exec {option}{name} *" for ports in hosts.values() for name in ports for option in ("", "--interactive ")]
+    Stub(place / "docker", dict.fromkeys(patterns, in_container)).add(docker or {})
     play = {"any_errors_fatal": True, "roles": ["_common"], "vars": variables, "tasks": tasks}
-    return run_play(place, play, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}")
+    return run_play(place, play, *options, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}")
+
+
+def set_passwords(
+    place: Path,
+    port: int,
+    replica_password: str,
+    *options: str,
+    stopped: tuple[str, ...] = (),
+) -> subprocess.CompletedProcess[str]:
+    """Run users.yml for db_g1 on `port` and for the `stopped` nodes. The node keeps its ACL."""
+    ports = {"db_g1": port} | dict.fromkeys(stopped, 1)
+    given = {
+        "redis_node_replica_password": replica_password,
+        "redis_node_operator_password": "o" * 32,
+        "redis_node_service_password": "s" * 32,
+        "__redis_node_observed": {"nodes": [{"name": name, "running": name not in stopped} for name in ports]},
+    }
+    docker = {"exec db_g1 sh -c *acl load*": ""}
+    return run(place, [entry_point("redis_node", "users")], {"a1": ports}, docker, options, **given)

@@ -2,11 +2,13 @@
 
 import importlib.machinery
 import importlib.util
+import re
 import shutil
 from pathlib import Path
 from types import ModuleType
 
 import ansible.module_utils
+import yaml
 
 from tests.support import ROOT
 
@@ -17,6 +19,20 @@ def copy_common(roles: Path) -> None:
     """Add role _common and a link to lib/, which the roles copied into `roles` depend on."""
     shutil.copytree(ROOT / "roles/_common", roles / "_common")
     roles.with_name("lib").symlink_to(ROOT / "lib")
+
+
+def copy_role(place: Path, role: str, skip: tuple[str, ...] = ()) -> None:
+    """Copy a role for the playbooks in `place`, so that its task files can run on this machine.
+
+    The copy uses `place`/etc for /etc, and sets no owners. Its handlers and the task files in `skip` do nothing.
+    """
+    copy = shutil.copytree(ROOT / "roles" / role, place / "roles" / role, dirs_exist_ok=True)
+    for file in copy.glob("tasks/*.yml"):
+        text = re.sub(r"(?m)^ +(owner|group): .*\n", "", file.read_text()).replace("/etc/", f"{place}/etc/")
+        file.write_text("[]" if file.stem in skip else text)
+    for file in copy.glob("handlers/*.yml"):
+        handlers = [{"name": each["name"], "ansible.builtin.debug": {}} for each in yaml.safe_load(file.read_text())]
+        file.write_text(yaml.safe_dump(handlers))
 
 
 def load(role: str, name: str, kind: str = "library") -> ModuleType:

@@ -1,6 +1,6 @@
 """The edge listens on a passthrough load balancer's address, even while the edge container is being replaced.
 
-nftables is real; a script stands in for Docker.
+nftables is real; a stub stands in for Docker.
 """
 
 import contextlib
@@ -11,17 +11,20 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.own_host import PATH, OwnHost
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
 from tests.support.programs import succeeded, write_program
+from tests.support.stubs import Exec, Stub
 
 ROLE = ROOT / "roles/edge"
-DOCKER = """#!/bin/sh
-case "$*" in
-    ps*) echo old ;;
-    inspect*) echo healthy 127.0.0.9 ;;
-    'compose up'*) nft list ruleset ;;
-esac
-"""
+DOCKER = {
+    "ps *": "old",
+    "compose config --hash edge": "edge new",
+    "compose run * --name edge_stand_in *": "",
+    "inspect * edge_stand_in": "healthy 127.0.0.9",
+    "compose up * edge": Exec(["nft", "list", "ruleset"]),
+    "stop * edge_stand_in": "",
+    "rm --force edge_stand_in": "",
+}
 
 
 def test_each_valid_address_is_published_once(tmp_path):
@@ -32,11 +35,12 @@ def test_each_valid_address_is_published_once(tmp_path):
         "wildcard": {"bind": "0.0.0.0", "extra": ["127.0.0.2"]},
         "wrong": {"extra": wrong},
     }
-    tasks = [task for task in yaml.safe_load((ROLE / "tasks/preflight.yml").read_text()) if "edge_extra_addresses" in str(task)]
+    Stub(tmp_path / "ss", {"-Hltnp *": ""})
+    tasks = [entry_point("edge", "preflight")]
     tasks += [{"ansible.builtin.template": {"src": f"{ROLE}/templates/edge.yaml.j2", "dest": str(tmp_path / "{{ inventory_hostname }}")}}]
-    given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {"edge_image": "edge"}
+    given = {"edge_image": "edge"}
     given |= {"edge_bind_address": "{{ bind | default('127.0.0.1') }}", "edge_extra_addresses": "{{ extra | default([]) }}"}
-    done = run_play(tmp_path, {"tasks": tasks, "vars_files": [f"{ROLE}/vars/main.yml"]}, hosts=hosts, variables=given)
+    done = run_play(tmp_path, {"tasks": tasks}, hosts=hosts, variables=given, PATH=f"{tmp_path}:{PATH}")
     for name, addresses in {"plain": ["127.0.0.1"], "balanced": ["127.0.0.1", "127.0.0.250"], "wildcard": ["0.0.0.0"]}.items():
         ports = yaml.safe_load((tmp_path / name).read_text())["services"]["edge"]["ports"]
         assert ports == [f"{address}:{port}:{port}" for address in addresses for port in (5001, 5002)]
@@ -52,7 +56,7 @@ def test_each_valid_address_is_published_once(tmp_path):
     ],
 )
 def test_the_temporary_edge_takes_over_every_published_address(tmp_path, addresses, match):
-    write_program(tmp_path / "docker", DOCKER)
+    Stub(tmp_path / "docker", DOCKER)
     write_program(tmp_path / "sleep", "#!/bin/sh\n")
     write_program(tmp_path / "replace.sh", (ROLE / "files/replace.sh").read_text().replace("/opt/holdfast", str(tmp_path)))
     with contextlib.closing(OwnHost(tmp_path)) as host:

@@ -2,6 +2,7 @@
 
 from tests.support.redis_tasks import port_of, running_node
 from tests.support.role_rendering import render
+from tests.support.waiting import wait_for
 
 DATA, BACKLOG = 16_000_000, 24_000_000
 VALUE = "x" * 1_000_000
@@ -16,8 +17,7 @@ def test_a_full_backlog_does_not_reduce_the_memory_for_data(tmp_path):
         running_node(tmp_path / "primary", *options) as client,
         running_node(tmp_path / "follower", "--replicaof", f"127.0.0.1 {port_of(client)}") as replica,
     ):
-        while replica.info("replication")["master_link_status"] != "up":
-            pass
+        wait_for("the replica is linked", lambda: replica.info("replication")["master_link_status"] == "up")
         for _ in range(2 * BACKLOG // len(VALUE)):
             client.set("key", VALUE)
             assert client.wait(1, 10_000) == 1, "the replica must keep up, so that its output buffer does not count"

@@ -7,9 +7,11 @@ import pytest
 from holdfast_ops import redis_nodes
 
 from tests.support import ROOT
-from tests.support.programs import succeeded, write_program
+from tests.support.containers import redis_cli
+from tests.support.programs import succeeded
 from tests.support.redis_tasks import port_of, run, running_node
 from tests.support.role_modules import load
+from tests.support.stubs import Exec, Reply, Stub
 
 MODULE = load("_common", "redis_node_facts")
 GUARD = "hset holdfast:guard region_epoch 12 region west state"
@@ -19,7 +21,7 @@ WEST = [{"epoch": 12, "region": "west"}]
 @pytest.fixture
 def node(tmp_path, monkeypatch):
     with running_node(tmp_path / "db") as client:
-        write_program(tmp_path / "docker", f'#!/bin/sh\nshift 3\nexec redis-cli -p {port_of(client)} "$@"\n')
+        Stub(tmp_path / "docker", {"exec db redis-cli *": redis_cli(port_of(client))})
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
         yield client
 
@@ -61,8 +63,9 @@ def test_only_a_replica_of_another_address_is_repointed(node, tmp_path):
 def test_docker_may_be_missing_but_not_broken_or_hung(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     assert redis_nodes.unused([MODULE.node_facts("db", tmp_path)])
-    for script, seconds, error in (("exit 126", 60, OSError), ("exec /bin/sleep 60", 0.01, subprocess.TimeoutExpired)):
-        write_program(tmp_path / "docker", f"#!/bin/sh\n{script}\n")
+    broken, hung = Reply(code=126), Exec(["/bin/sleep", 60])
+    for answer, seconds, error in ((broken, 60, OSError), (hung, 0.01, subprocess.TimeoutExpired)):
+        Stub(tmp_path / "docker", {"exec db redis-cli *": answer})
         monkeypatch.setattr(MODULE, "TIMEOUT_SECONDS", seconds)
         with pytest.raises(error):
             MODULE.node_facts("db", tmp_path)
@@ -82,4 +85,4 @@ def test_the_role_sets_its_outputs_in_check_mode(node, tmp_path):
     ]
     block = {"block": tasks, "check_mode": True, "module_defaults": {"redis_node_facts": {"directory": str(tmp_path)}}}
     hosts = {"a": dict.fromkeys(("db", "new"), port_of(node))}
-    succeeded(run(tmp_path, [block], hosts, engine='[ "$2" != new ] || exit 1\n', redis_node_follows_at_first=True))
+    succeeded(run(tmp_path, [block], hosts, docker={"exec new *": Reply(code=1)}, redis_node_follows_at_first=True))

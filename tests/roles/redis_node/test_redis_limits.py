@@ -5,6 +5,7 @@ import re
 import yaml
 
 from tests.support import ROOT
+from tests.support.plays import entry_point
 from tests.support.programs import succeeded
 from tests.support.redis_tasks import port_of, run, running_node
 
@@ -53,21 +54,20 @@ def test_a_node_that_is_recreated_anyway_gets_the_current_limits(tmp_path):
 
 
 def test_new_limits_are_applied_to_a_running_node_idempotently(tmp_path):
-    tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/limits.yml").read_text())
+    tasks = [entry_point("redis_node", "limits")]
     with running_node(tmp_path / "data", "--maxmemory", "1000000") as client:
         run_id = client.info("server")["run_id"]
         for current_limits in ("500000000 123456789", f"1500000000 {2_000_000_000 + MIB}"):
-            (tmp_path / "uses").write_text(current_limits)
-            (tmp_path / "updated").write_text("")
+            updates = []
             given = VARIABLES | {"redis_node_cpus": "1.5", "redis_node_maxmemory_bytes": 50_000_000}
-            engine = f"case $1 in inspect) cat {tmp_path}/uses; exit ;; update) echo $@ >> {tmp_path}/updated; exit ;; esac\n"
-            done = succeeded(run(tmp_path, tasks, {"a": {"db_g1": port_of(client)}}, engine=engine, **given))
+            docker = {"inspect * db_g1": current_limits, "update *": updates.append, "update * db_g1": ""}
+            done = succeeded(run(tmp_path, tasks, {"a": {"db_g1": port_of(client)}}, docker, **given))
             assert client.config_get("maxmemory")["maxmemory"] == str(50_000_000 + MIB)
-            output = (tmp_path / "updated").read_text()
+            output = "\n".join(call.line for call in updates)
             changed = int(re.search(r"changed=(\d+)", done.stdout)[1])
             if current_limits.startswith("5"):
                 limit = 2_000_000_000 + MIB
-                assert output == f"update --cpus 1.5 --memory {limit} --memory-swap {limit * 2} db_g1\n" and changed == 2
+                assert output == f"update --cpus 1.5 --memory {limit} --memory-swap {limit * 2} db_g1" and changed == 2
             else:
                 assert output == "" and changed == 0, "a second run must change nothing"
         assert client.info("server")["run_id"] == run_id, "the node must not restart"

@@ -6,11 +6,13 @@ from pathlib import Path
 import pytest
 import redis
 
-from tests.support.local_servers import until
-from tests.support.redis_tasks import port_of, run, running_node, task
+from tests.support.plays import entry_point
+from tests.support.redis_tasks import port_of, run, running_node
+from tests.support.waiting import wait_for
 
 KEYS = 300
-PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the old primaries")
+PROMOTE, SWAP = entry_point("redis_node", "promote"), entry_point("redis_node", "swap")
+CONFIG = "etc/holdfast/redis/db/replication.conf"
 
 
 @pytest.fixture
@@ -21,15 +23,16 @@ def pair(tmp_path):
         for number in range(KEYS):
             primary.set(f"soon{number}", "x", px=1000 + number * 200)
         replica.replicaof("127.0.0.1", port_of(primary))
-        while replica.info("replication")["master_link_status"] != "up":
-            time.sleep(0.01)
+        wait_for("the replica is linked", lambda: replica.info("replication")["master_link_status"] == "up")
         yield primary, replica
 
 
 def play(pair, place: Path, *tasks: dict, planned: bool = True, peer_port: int = 0) -> str:
     old_primary, new_primary = pair
-    peer = {"address": "127.0.0.1", "port": peer_port or port_of(old_primary)}
-    given = {"__redis_node_namesakes": {"db": peer}, "redis_node_planned": planned, "redis_node_advertise_address": ""}
+    peer = {"name": "db", "host": "one", "address": "127.0.0.1", "port": peer_port or port_of(old_primary)}
+    given = {"redis_node_other_region": [peer], "redis_node_planned": planned}
+    (place / CONFIG).parent.mkdir(parents=True, exist_ok=True)
+    (place / CONFIG).touch()
     done = run(place, list(tasks), {"one": {"db": port_of(new_primary)}}, **given)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
@@ -41,16 +44,12 @@ def expired(client: redis.Redis) -> int:
 
 def wait_for_an_expiry(client: redis.Redis) -> None:
     before = expired(client)
-    until(lambda: expired(client) != before, "all keys are gone already", seconds=20)
+    wait_for("another key expires", lambda: expired(client) != before, seconds=20)
 
 
 def replicates(follower: redis.Redis, primary: redis.Redis) -> bool:
     primary.set("written", "since")
-    for _ in range(200):
-        if follower.get("written") == b"since":
-            return True
-        time.sleep(0.05)
-    return False
+    return wait_for("the write replicates", lambda: follower.get("written") == b"since", seconds=10)
 
 
 @pytest.mark.parametrize("activation_seconds", [1, pytest.param(20, marks=pytest.mark.long)])
@@ -59,7 +58,7 @@ def test_the_old_primary_becomes_a_replica_with_a_partial_resync(pair, tmp_path,
     old_primary, new_primary = pair
     wait_for_an_expiry(old_primary)
     out = play(pair, tmp_path, PROMOTE, {"ansible.builtin.pause": {"seconds": activation_seconds}}, SWAP)
-    assert out.count("changed: [one]") == 2, out
+    assert (tmp_path / CONFIG).read_text() == f"replicaof 127.0.0.1 {port_of(new_primary)}\n", out
     with pytest.raises(redis.ReadOnlyError):  # an immediate rejection shows that writes are no longer paused
         redis.Redis(port=port_of(old_primary), socket_timeout=5).incr("n")
     assert replicates(old_primary, new_primary)
@@ -73,7 +72,7 @@ def test_control_an_old_primary_that_diverged_is_not_demoted(pair, tmp_path):
     play(pair, tmp_path, PROMOTE, planned=False)
     wait_for_an_expiry(old_primary)
     old_primary.execute_command("CLIENT", "PAUSE", 60_000, "WRITE")
-    assert "ok: [one]" in play(pair, tmp_path, SWAP)
+    assert "changed=0" in play(pair, tmp_path, SWAP)
     assert old_primary.role()[0] == b"master" and new_primary.info("stats")["sync_full"] == 0
     started = time.monotonic()
     old_primary.set("may", "write")  # writes resume, as needed to reopen a region after a failed switchover

@@ -3,13 +3,14 @@
 import os
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
 import redis
 
 from tests.support import ROOT
+from tests.support.redis_tasks import answers
+from tests.support.waiting import wait_for
 
 GUARD = ROOT / "roles/redis_node/files/image/redis-node"
 KEYS = {f"key{number}": str(number) * 50 for number in range(20)}
@@ -38,12 +39,8 @@ class Node:
         with (self.place / "log").open("w") as log:
             self.process = subprocess.Popen(["sh", "-c", self.script], env=env, stdout=log, stderr=log)
         try:
-            while self.process.poll() is None:
-                try:
-                    return bool(self.client.ping())
-                except (redis.ConnectionError, redis.BusyLoadingError):
-                    time.sleep(0.02)
-            return False
+            wait_for("the node answers or exits", lambda: self.process.poll() is not None or answers(self.client))
+            return self.process.returncode is None
         finally:
             self.output += (self.place / "log").read_text()
 

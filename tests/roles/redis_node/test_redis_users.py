@@ -2,10 +2,8 @@
 
 import contextlib
 import os
-import re
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
@@ -13,9 +11,11 @@ import redis
 import yaml
 
 from tests.support import ROOT
-from tests.support.local_servers import free_port, listens, until
-from tests.support.programs import write_program
-from tests.support.role_rendering import JINJA, render
+from tests.support.local_servers import free_port, listens
+from tests.support.programs import succeeded, write_program
+from tests.support.redis_tasks import set_passwords
+from tests.support.role_rendering import render
+from tests.support.waiting import wait_for
 
 OLD, NEW = "old-" * 8, "new-" * 8
 OTHER = {"redis_node_operator_password": "o" * 32, "redis_node_replica_password": "r" * 32}
@@ -36,7 +36,7 @@ def running(place, *options):
     command = [server, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(place), "--save", "", *options]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
         try:
-            until(lambda: listens(port), f"no Redis at {port}")
+            wait_for("Redis listens", lambda: listens(port))
             yield port
         finally:
             process.terminate()
@@ -154,36 +154,28 @@ def follower(node, tmp_path):
         yield port, primary, acl
 
 
-def linked(port: int, primary: int, seconds: float) -> bool:
-    """Whether replication is up within `seconds`. Checks both sides, because the replica may not have noticed a disconnect yet."""
+def linked(port: int, primary: int) -> bool:
+    """Whether replication is up. Checks both sides, because the replica may not have noticed a disconnect yet."""
     operator = redis.Redis(port=primary, username="operator", password=OTHER["redis_node_operator_password"])
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        try:
-            seen = redis.Redis(port=port, retry=None).info("replication")["master_link_status"]
-            if seen == "up" and operator.info("replication")["connected_slaves"] == 1:
-                return True
-        except redis.ConnectionError:
-            pass
-        time.sleep(0.1)
-    return False
+    try:
+        seen = redis.Redis(port=port, retry=None).info("replication")["master_link_status"]
+        return seen == "up" and operator.info("replication")["connected_slaves"] == 1
+    except redis.ConnectionError:
+        return False
 
 
 @pytest.mark.parametrize("given", [True, False], ids=["with-the-roles-command", "control"])
-def test_a_running_replica_reconnects_with_its_new_password(follower, given):
-    """The password is set through stdin, as in roles/redis_node/tasks/users.yml. The control skips that, and cannot reconnect."""
+def test_a_running_replica_reconnects_with_its_new_password(follower, tmp_path, given):
+    """The role sets the password. The control skips that, and cannot reconnect."""
     port, primary, acl = follower
-    assert linked(port, primary, 60)
-    tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/users.yml").read_text())
-    task = next(task for task in tasks if task["name"] == "Set the replication password on running nodes")
-    password = JINJA.from_string(task["ansible.builtin.command"]["stdin"]).render(redis_node_replica_password=NEW)
-    tool = task["ansible.builtin.command"]["cmd"].partition("}} ")[2].split()
-    assert tool[:2] == ["redis-cli", "-x"]
-    program = shutil.which("redis-cli") or str(ROOT / ".venv/bin/redis-cli")
+    wait_for("the replica connects", lambda: linked(port, primary))
     if given:
-        done = subprocess.run([program, "-p", str(port), *tool[1:]], input=password, capture_output=True, text=True, check=True)
-        assert re.search(r"(?m)^OK$", done.stdout), done.stdout
+        succeeded(set_passwords(tmp_path, port, NEW))
     load(primary, acl, users(redis_node_service_password=NEW, redis_node_replica_password=NEW))
     operator = redis.Redis(port=primary, username="operator", password=OTHER["redis_node_operator_password"])
     operator.execute_command("CLIENT", "KILL", "TYPE", "replica")
-    assert linked(port, primary, 60 if given else 4) is given
+    if given:
+        wait_for("the replica reconnects", lambda: linked(port, primary))
+    else:
+        wait_for("its login is refused", lambda: any(entry["reason"] == "auth" for entry in operator.acl_log()))
+        assert not linked(port, primary)

@@ -3,7 +3,6 @@
 import json
 import os
 import subprocess
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -12,9 +11,11 @@ from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
 
 from tests.support import ROOT, redis_tasks
+from tests.support.containers import redis_cli
 from tests.support.plays import run_play
-from tests.support.programs import write_program
 from tests.support.role_modules import load_file
+from tests.support.stubs import Stub
+from tests.support.waiting import wait_for
 
 MODULE = load_file("roles/redis_node/library/redis_node_voters.py")
 NODES = ("db_g1", "db_g2", "db_g3")
@@ -100,31 +101,18 @@ def test_five_nodes_allow_a_restart_with_one_other_node_down_but_not_two():
     assert output == "db_g4 is unreachable; db_g5 does not vote: it is recovering"
 
 
-DOCKER = """#!/bin/sh
-# "docker ps ...": whether the node runs.
-# "docker exec db_g1 timeout 3 redis-cli ...": without an address, redis-cli connects to that container's node.
-[ "$1" = exec ] || { echo "$RUNNING"; exit; }
-shift; own=$1; shift
-case " $* " in *" -p "*) exec "$@" ;; esac
-port=$(cat "$PORTS/$own"); shift 3
-exec redis-cli -p "$port" "$@"
-"""
-
-
 @pytest.fixture
 def nodes(tmp_path, monkeypatch):
     """Three real nodes: {name: (client, its entry in the module's arguments)}."""
-    (tmp_path / "bin").mkdir()
-    write_program(tmp_path / "bin/docker", DOCKER)
+    docker = Stub(tmp_path / "bin/docker", {"ps * name=^db_g1$": lambda call: call.env["RUNNING"]})
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
-    monkeypatch.setenv("PORTS", str(tmp_path))
     processes, made = [], {}
     try:
         for name in NODES:
             process, client = redis_tasks.node(tmp_path)
             processes.append(process)
             port = redis_tasks.port_of(client)
-            (tmp_path / name).write_text(str(port))
+            docker.add({f"exec {name} timeout 3 redis-cli *": redis_cli(port)})
             made[name] = (redis.Redis(port=port, decode_responses=True), {"name": name, "address": "127.0.0.1", "port": port})
         for name, (client, _) in made.items():
             guard = {"state": "member", "region": "east", "node": name, "region_epoch": 1, "membership_epoch": 1, "incarnation": "x"}
@@ -181,8 +169,7 @@ def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs
     client.hset("holdfast:guard", "verifier", f"{run_id} someone {10**14}")
     with ThreadPoolExecutor(1) as pool:
         result = pool.submit(run, nodes, 1.0)
-        while not result.done() and client.info("commandstats")["cmdstat_eval"]["calls"] < 5:
-            time.sleep(0.05)
+        wait_for("the module keeps polling", lambda: result.done() or client.info("commandstats")["cmdstat_eval"]["calls"] >= 5)
         waited = not result.done()
         client.pipeline().hset("holdfast:guard", "verified", run_id).hdel("holdfast:guard", "verifier").execute()
     assert waited and sorted(result.result()["voting"]) == ["db_g2", "db_g3"]

@@ -12,8 +12,8 @@ from holdfast_ops.hosts.remaining import upkeep_remaining
 
 from tests.support.local_servers import free_port, http_server
 from tests.support.plays import run_play
-from tests.support.programs import write_program
 from tests.support.role_modules import load
+from tests.support.stubs import Reply, Stub
 
 PROBE = load("upkeep", "upkeep_probe")
 EAST, ONE_HOST, THREE_HOSTS = ("a1", "b1", "c1"), ("d1",) * 3, ("d1", "e1", "f1")
@@ -146,7 +146,7 @@ def test_an_edge_counts_only_if_it_serves_from_its_own_zone():
 def test_an_empty_host_and_a_release_without_automatic_failover_give_a_report(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     assert PROBE.probe(["db_g1"], "a", [], "", [])["status"] == {}
-    write_program(tmp_path / "holdfast", f"#!/bin/sh\n[ $2 = status ] || exit 2\necho '{json.dumps({'nodes': {}})}'\n")
+    Stub(tmp_path / "holdfast", {"region status": json.dumps({"nodes": {}}), "region *": Reply(code=2)})
     report = PROBE.probe(["db_g1"], "a", [], "", [])
     assert (report["status"], report["auto"]) == ({"nodes": {}}, {})
 

@@ -1,32 +1,33 @@
 """holdfast-updates exports how long image updates and reboots have been pending. `docker` is a stub."""
 
 import os
+import sys
 from types import SimpleNamespace
 
 import pytest
 
 from tests.support import ROOT
-from tests.support.programs import write_program
 from tests.support.role_modules import load_file
+from tests.support.stubs import Reply, Stub
 
 DAY, START = 86400, 1_800_000_000
 APP, NEW_APP = (f"192.0.2.15:5000/holdfast/app@sha256:{digest}" for digest in ("aa", "bb"))
 IMAGE = 'holdfast_image_updates_pending_since_timestamp_seconds{image="app"}'
-PENDING, CLEAN, NO_MIRROR = "printf 'deb\\tbash\\t5\\tamd64\\npending\\tlibssl3t64\\t3.5.0\\t3.5.1\\n'", "true", "exit 100"
+PENDING, CLEAN, NO_MIRROR = "deb\tbash\t5\tamd64\npending\tlibssl3t64\t3.5.0\t3.5.1", "", Reply(code=100)
 
 
 @pytest.fixture
 def check(tmp_path, monkeypatch):
     """A function that runs holdfast-updates on a given day, and returns the exported timestamps as day numbers."""
-    monkeypatch.syspath_prepend(ROOT / "roles/upkeep/module_utils")
+    monkeypatch.setitem(sys.modules, "upkeep_reboot", load_file("roles/upkeep/module_utils/upkeep_reboot.py"))
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     program = load_file("roles/upkeep/files/holdfast-updates")
     places = {"ROOT": tmp_path, "STATE": tmp_path / "state.json", "METRICS": tmp_path / "updates.prom"}
     for name, value in (places | {"INSPECT": ROOT / "roles/images/files/inspect.sh"}).items():
         monkeypatch.setattr(program, name, value)
 
-    def run(day, inspection=CLEAN, listing=f"echo {APP} {APP} postgres:17", upkeep_done=False):
-        write_program(tmp_path / "docker", f'#!/bin/sh\nif [ "$1" = ps ]; then {listing}; else {inspection}; fi\n')
+    def run(day, inspection=CLEAN, listing=f"{APP} {APP} postgres:17", upkeep_done=False):
+        Stub(tmp_path / "docker", {"ps --all *": listing, "run */holdfast/app@*": inspection})
         monkeypatch.setattr(program, "time", SimpleNamespace(time=lambda: START + day * DAY))
         program.main(upkeep_done)
         series = [line.split() for line in program.METRICS.read_text().splitlines() if not line.startswith("#")]
@@ -38,9 +39,9 @@ def check(tmp_path, monkeypatch):
 def test_an_update_is_pending_from_its_first_sighting_until_the_image_is_replaced(check):
     assert IMAGE not in check(0)
     assert IMAGE not in check(0.5, PENDING), "an image must be checked at most once a day"
-    assert check(1, PENDING)[IMAGE] == check(2, NO_MIRROR)[IMAGE] == check(3, listing="exit 1")[IMAGE] == 1
-    assert check(4, PENDING, f"echo {NEW_APP} {APP}")[IMAGE] == 1
-    assert IMAGE not in check(6, CLEAN, f"echo {NEW_APP}")
+    assert check(1, PENDING)[IMAGE] == check(2, NO_MIRROR)[IMAGE] == check(3, listing=Reply(code=1))[IMAGE] == 1
+    assert check(4, PENDING, f"{NEW_APP} {APP}")[IMAGE] == 1
+    assert IMAGE not in check(6, CLEAN, NEW_APP)
 
 
 def test_an_image_that_cannot_be_checked_counts_as_outdated_until_a_check_succeeds(check):

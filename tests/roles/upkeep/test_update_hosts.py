@@ -1,17 +1,20 @@
 """Which hosts are updated, and how a pending reboot is detected."""
 
+import json
+import os
 import socket
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
-import yaml
 from holdfast_ops.hosts.updates import upkeep_chosen
 
 from tests.support import ROOT
 from tests.support.local_servers import http_server
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
 from tests.support.role_modules import load
+from tests.support.stubs import Stub
 
 REBOOT = load("upkeep", "upkeep_reboot", "module_utils")
 
@@ -59,18 +62,9 @@ def test_a_newer_kernel_or_debians_flag_requires_a_reboot(tmp_path, files, reaso
 def test_an_upgraded_running_host_program_requires_a_reboot(tmp_path, where, file, reason):
     """Uses the real /proc, in namespaces that contain only this test's processes. The program is replaced by a rename, as in dpkg."""
     check = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
-    script = f"""
-        mount -t tmpfs tmpfs "$(dirname {file})"
-        cp /bin/sh {file}
-        mkfifo started
-        {"unshare --pid --fork" if where == "container" else ""} {file} -c 'echo > started; sleep 60; true' &
-        read -r _ < started
-        "$0" -c "$1"
-        cp /bin/sh {file}.dpkg-new && mv {file}.dpkg-new {file}
-        "$0" -c "$1"
-    """
+    script = [Path(__file__).with_name("upgrade_program.sh"), where, file]
     (tmp_path / "proc").symlink_to("/proc")
-    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "sh", "-ec", script, sys.executable, check]
+    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", *script, sys.executable, "-c", check]
     env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/module_utils")}
     before, after = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True).stdout.splitlines()
     assert before == "" and ("daemon" in after) == reason, after
@@ -89,11 +83,14 @@ def test_only_deleted_executable_library_mappings_are_reported():
 
 def test_the_edge_is_checked_without_the_hosts_proxy(tmp_path):
     edge = http_server(lambda _: '{"zone": "a"}', "application/json")
-    task = next(task for task in yaml.safe_load((ROOT / "roles/upkeep/tasks/back.yml").read_text()) if "ansible.builtin.uri" in task)
+    Stub(tmp_path / "holdfast", {"region status": json.dumps({"region": "east", "serving_epoch": 1, "nodes": {}})})
+    task = entry_point("upkeep", "back")
     given = {"upkeep_urls": [f"http://127.0.0.1:{edge.server_port}"], "upkeep_zone": "a", "upkeep_ready_seconds": 1}
+    given["upkeep_nodes"] = []
     with edge, socket.socket() as proxy:
         proxy.bind(("127.0.0.1", 0))  # refuses connections
         environment = {"http_proxy": f"http://127.0.0.1:{proxy.getsockname()[1]}", "no_proxy": "", "NO_PROXY": ""}
+        environment["PATH"] = f"{tmp_path}:{os.environ['PATH']}"
         done = run_play(tmp_path, {"vars": given, "environment": environment, "tasks": [task]})
         edge.shutdown()
     assert done.returncode == 0, done.stdout
