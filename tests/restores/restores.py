@@ -13,81 +13,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from tests.restores.engine import IMAGE, Engine
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
-from tests.support.programs import succeeded, write_program
 from tests.support.repositories.backup_host import PASSWORD as REPOSITORY_PASSWORD
 from tests.support.repositories.backup_host import Host
-from tests.support.repositories.servers import KINDS, S3, Sshd, served
-from tests.support.service.backups import Backups, moment, next_second
-from tests.support.service.cluster import COMMAND_TIMEOUT_SEC, PASSWORD, TOKENS, App, Cluster, Node, loaded
-from tests.support.waiting import wait_for
-
-DOCKER = r"""#!/usr/bin/python3
-import json, os, pathlib, signal, subprocess, sys, time
-place = pathlib.Path(__file__).parent
-config = json.loads((place / "config.json").read_text())
-with (place / "calls").open("a") as out:
-    out.write(" ".join(sys.argv[1:]) + "\n")
-name, words = config["node"], sys.argv[2:]
-pid_file = place / "pid"
-def holdfast(arguments):
-    env = config["env"] | {"PYTHONPATH": config["src"]}
-    done = subprocess.run([config["python"], "-m", "holdfast", *arguments], env=env, cwd="/", stdout=subprocess.PIPE, text=True)
-    # If the file "huge" exists, the plan needs more space than any disk has.
-    huge = arguments[:2] == ["backup", "plan"] and (place / "huge").exists()
-    print(done.stdout.replace('"bytes": ', '"bytes": 1' + "0" * 18) if huge else done.stdout, end="")
-    sys.exit(done.returncode)
-def running():
-    # A killed node leaves its pid file behind, and the pid may have been reused.
-    try:
-        return b"redis-server" in pathlib.Path("/proc", pid_file.read_text().strip(), "cmdline").read_bytes()
-    except OSError:
-        return False
-match sys.argv[1]:
-    case "run":
-        # If the file "ends" exists, kill the pid in it while the data directory is being built.
-        if (place / "ends").exists() and words[words.index(config["image"]) + 1 :][:2] == ["backup", "restore"]:
-            os.kill(int((place / "ends").read_text()), signal.SIGKILL)
-        holdfast(words[words.index(config["image"]) + 1 :])
-    case "exec" if words[0] in ("app_cp_2", "backup_db_g1"):
-        holdfast(words[2:])
-    case "exec":
-        if not running():
-            sys.exit("the container is not running")
-        to = [] if "-h" in words else ["-h", "127.0.0.1", "-p", str(config["port"])]
-        command = ["redis-cli", "--user", "tester", "--no-auth-warning", *to, *words[2:]]
-        sys.exit(subprocess.run(command, env=os.environ | {"REDISCLI_AUTH": config["password"]}).returncode)
-    case "inspect" if words[-1] in ("db_g1", "db_g2", "db_g9") and "State.Status" in words[1]:
-        if words[-1] == "db_g9":
-            sys.exit("no such container")
-        print("running" if running() else "exited")
-    case "inspect" if words[-1] == "backup_db_g1":
-        print("running")
-    case "inspect":
-        # If the file "started_again" exists, report a new start time on every call.
-        print("/app_cp_1", time.time() if (place / "started_again").exists() else "then")
-        print("/" + name, time.time())
-    case "ps" if "--filter=status=running" in words:
-        print("app_cp_2 backup_db_g1")  # the first instance is down
-    case "ps":
-        if "status=restarting" in words:
-            print("x" if not running() else "", end="")
-    case "logs":
-        print((place / "log").read_text())
-    case "stop":
-        if running():
-            pid = int(pid_file.read_text())
-            os.kill(pid, signal.SIGTERM)
-            while running():
-                time.sleep(0.02)
-    case "start":
-        data = pathlib.Path(config["data"]) / name
-        script = pathlib.Path(config["guard"]).read_text().replace("/data", str(data)).replace("sleep 2", "true")
-        script = script.replace("/etc/redis/redis.conf", str(place / "redis.conf"))
-        with (place / "log").open("a") as log:
-            done = subprocess.run(["sh", "-c", script], env=os.environ | {"REDIS_NODE_ID": name}, stdout=log, stderr=log)
-"""
+from tests.support.repositories.servers import S3, Sshd, served
+from tests.support.service.backups import Backups
+from tests.support.service.cluster import COMMAND_TIMEOUT_SEC, TOKENS, App, Cluster, Node
 
 PLAY = """
 - hosts: zones
@@ -110,21 +43,10 @@ class Restores:
         (self.own / ".node-id").write_text("db_g1\n")
         self.backups = Backups(cluster, self.store / "db_g1")
         self.backups.data = self.own
-        write_program(self.place / "docker", DOCKER)
-        config = {"node": "db_g1", "image": "holdfast@sha256:0", "data": str(self.data), "port": self.node.port, "password": PASSWORD}
-        config |= {"env": cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC), "src": str(ROOT / "app/src"), "python": loaded()}
-        config |= {"guard": str(ROOT / "roles/redis_node/files/image/redis-node")}
-        (self.place / "config.json").write_text(json.dumps(config))
-        lines = (self.node.directory / "redis.conf").read_text().splitlines()
-        lines = [line for line in lines if not line.startswith(("dir ", "daemonize"))]
-        lines += [f"dir {self.own}", "daemonize yes", f"pidfile {self.place}/pid", f"logfile {self.place}/log"]
-        (self.place / "redis.conf").write_text("\n".join(lines) + "\n")
+        settings = cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC)
+        self.docker = Engine(self.place, [self.node], self.data, settings, entrypoint=True)
         self.docker("start", "db_g1")
         self.node.wait()
-
-    def docker(self, *arguments: str) -> str:
-        done = succeeded(subprocess.run([str(self.place / "docker"), *arguments], capture_output=True, text=True))
-        return done.stdout
 
     def stop(self) -> None:
         self.docker("stop", "db_g1")
@@ -181,7 +103,7 @@ class Restores:
         given = {
             "restore_host_nodes": [self.address("db_g1")],
             "restore_peers": [self.address("db_g2"), self.address("db_g3")],
-            "restore_image": "holdfast@sha256:0",
+            "restore_image": IMAGE,
             "restore_data_directory": str(self.data),
             "restore_store_directory": str(self.store),
             "restore_start_timeout_seconds": 60,
@@ -259,12 +181,12 @@ def running(place: Path) -> Iterator[Restores]:
 
 
 @contextlib.contextmanager
-def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
+def west_fenced(place: Path, docker: Engine, epoch: int) -> Iterator[None]:
     """Add a peer region whose nodes are fenced at `epoch`, for the duration of the block."""
     nodes = [Node(name, place / name) for name in ("db_g1", "db_g2", "db_g3")]
-    config = json.loads((docker / "config.json").read_text())
+    settings = docker.settings
     peers = ",".join(f"{node.name}=127.0.0.1:{node.port}" for node in nodes)
-    (docker / "config.json").write_text(json.dumps(config | {"env": config["env"] | {"PEER_NODES": peers}}))
+    docker.settings = settings | {"PEER_NODES": peers}
     try:
         for node in nodes:
             node.start()
@@ -274,19 +196,4 @@ def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
     finally:
         for node in nodes:
             node.kill()
-        (docker / "config.json").write_text(json.dumps(config))
-
-
-__all__ = [
-    "KINDS",
-    "ROOT",
-    "Cluster",
-    "Repository",
-    "Restores",
-    "moment",
-    "next_second",
-    "repository",
-    "running",
-    "wait_for",
-    "west_fenced",
-]
+        docker.settings = settings

@@ -3,9 +3,10 @@
 import pytest
 from holdfast_client import Client
 
-from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.restores.restored_regions import RestoredRegion
 from tests.support.service.backups import moment
 from tests.support.service.cluster import TOKENS
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

@@ -1,6 +1,5 @@
 """The temporary Redis of a preview stays within the memory that the host can spare. Redis is real; the fake `docker` enforces limits."""
 
-import json
 import os
 import re
 import subprocess
@@ -8,10 +7,10 @@ import subprocess
 import pytest
 import redis
 
-from tests.restores.restored_regions import DOCKER, IMAGE
-from tests.support.local_servers import until
-from tests.support.programs import write_program
+from tests.restores.engine import NOT_RUNNING, Previews
 from tests.support.role_modules import load
+from tests.support.stubs import Stub
+from tests.support.waiting import wait_for
 
 MODULE = load("restore_region", "restore_region_load")
 MIB = 1024 * 1024
@@ -21,7 +20,8 @@ OPTIONS = ["--port", "0", "--appendonly", "yes", "--save", "", "--aof-load-trunc
 class Host:
     def __init__(self, place):
         self.place, self.names = place, []
-        write_program(place / "docker", DOCKER)
+        self.previews = Previews()
+        self.docker = Stub(place / "docker", {**self.previews.rules, "exec db_g? redis-cli --raw info *": NOT_RUNNING})
 
     def stage(self, name, mib, in_base):
         """Stage data that takes `mib` in memory, and next to nothing on disk."""
@@ -30,23 +30,23 @@ class Host:
         socket = self.place / "source.sock"
         with subprocess.Popen(["redis-server", "--dir", self.place / name, "--unixsocket", socket, *OPTIONS]) as server:
             try:
-                until(socket.exists)
+                wait_for("Redis listens", socket.exists)
                 client = redis.Redis(unix_socket_path=str(socket))
                 for key in range(mib):
                     client.setrange(str(key), MIB - 100, "x")
                 if in_base:
                     client.bgrewriteaof()
-                    until(lambda: not client.info()["aof_rewrite_in_progress"])
+                    wait_for("the AOF rewrite ends", lambda: not client.info()["aof_rewrite_in_progress"])
             finally:
                 server.terminate()
 
     def load(self, available_mib, node_limit_mib=2048):
-        (self.place / "config.json").write_text(json.dumps({"image": IMAGE, "memory": node_limit_mib * MIB}))
+        self.previews.node_limit_bytes = node_limit_mib * MIB
         (self.place / "meminfo").write_text(f"MemAvailable: {available_mib * 1024} kB\n")
         return MODULE.load(self.names, str(self.place), [], OPTIONS, 30, str(self.place / "meminfo"))
 
     def limits_mib(self):
-        return [int(limit) / MIB for limit in re.findall(r"--memory=(\d+)b --memory-swap=\1b", (self.place / "calls").read_text())]
+        return [int(limit) / MIB for limit in re.findall(r"--memory=(\d+)b --memory-swap=\1b", " ".join(self.docker.called()))]
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def host(tmp_path_factory, monkeypatch):
     monkeypatch.setenv("PATH", f"{made.place}:{os.environ['PATH']}")
     yield made
     for name in made.names:
-        subprocess.run([made.place / "docker", "stop", f"restored_{name}"], check=True)
+        made.previews.stop(f"restored_{name}")
 
 
 def test_a_backup_is_judged_by_its_size_in_memory(host):

@@ -9,12 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.restores.restored_regions import RestoredRegion
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 from tests.support.programs import write_program
 from tests.support.repositories.history import History
 from tests.support.service.backups import moment
+from tests.support.stubs import Reply
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 PASSWORD, EPOCH = "the password of the repositories", 12
@@ -134,10 +136,9 @@ def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
     lost.replace_with_empty_hosts()
     code, output = lost.recover("--check")
     assert code == 0 and lost.is_untouched(), output
-    (lost.east.place / "stuck").write_text("db_g3")  # fail on db_g3 in the middle of the data swap
-    code, output = lost.recover()
+    with lost.east.docker.override({"start db_g3": Reply(stderr="the daemon does not answer", code=1)}):  # during the data swap
+        code, output = lost.recover()
     assert code == 2 and "phase 5" in output, output
-    (lost.east.place / "stuck").unlink()
     code, output = lost.recover(breaks="names")
     assert code == 2 and "phase 5" in output, output
     assert lost.region.bootstrap()[1]["changed"] is False, "the bootstrap in playbooks/zones.yml must change nothing now"

@@ -8,11 +8,12 @@ import sys
 
 import pytest
 
-from tests.restores.restores import Backups, Cluster, next_second
 from tests.support import ROOT
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 from tests.support.role_modules import load_file
-from tests.support.service.backups import rewrite, write
+from tests.support.service.backups import Backups, next_second, rewrite, write
+from tests.support.service.cluster import Cluster
+from tests.support.stubs import Exec, Stub
 
 pytestmark = pytest.mark.long
 WRITTEN = 1 << 20
@@ -26,7 +27,11 @@ def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restor
         directory.mkdir()
     (access / "repository").write_text(str(tmp_path / "repository"))
     (access / "password").write_text("password")
-    write_program(tmp_path / "bin/docker", f'#!/bin/sh\nwhile [ "$1" != holdfast ]; do shift; done\nexec {sys.executable} -m "$@"\n')
+    rules = {
+        "exec backup_db_g1 * holdfast *": lambda call: Exec([sys.executable, "-m", "holdfast", *call.after("holdfast")]),
+        "exec --interactive backup_db_g1 tee *": lambda call: Exec(call.args[3:]),
+    }
+    Stub(tmp_path / "bin/docker", rules)
     # Keep local backups for one second instead of three days, and take a key census on every run instead of daily.
     settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 0, "local_hours": 1 / 3600}
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))

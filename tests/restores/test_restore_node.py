@@ -53,14 +53,13 @@ def test_the_restore_aborts_if_another_node_fails_during_preparation(restores, a
     restores.backups.collect()
     before = restores.node.client().info("server")["run_id"], restores.kept()
     other = restores.cluster.nodes["db_g2"]
-    (restores.place / "ends").write_text(str(other.process.pid))
     try:
-        code, output = restores.runbook(apps, to="newest")
+        with restores.docker.override({"run * backup restore *": lambda _: other.process.kill()}):
+            code, output = restores.runbook(apps, to="newest")
         assert code != 0 and "Without db_g1 the region has no quorum" in output, output
         assert output.index("Build the data directories") < output.index("Without db_g1"), output
         assert (restores.node.client().info("server")["run_id"], restores.kept()) == before
     finally:
-        (restores.place / "ends").unlink()
         other.kill()
         other.start()
     wait_for("all vote", lambda: restores.state() == "member" and apps["cp"].ready())

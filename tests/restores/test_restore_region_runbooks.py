@@ -2,23 +2,19 @@
 
 import json
 import shutil
+import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from tests.restores.restored_regions import RestoredRegion, wait_for
+from tests.restores.restored_regions import RestoredRegion
 from tests.restores.restores import west_fenced
 from tests.support.service.backups import moment
+from tests.support.stubs import Call, Exec, Reply, Rules
+from tests.support.waiting import wait_for
 
-PARTIAL_ADOPTION = """
-from holdfast.cli import main
-from holdfast.nodes.poll import RegionNodes
-whole = RegionNodes.move
-def move(self, node, run_id, expected, new, *more):
-    return "timeout" if (node, new.state) == ("db_g3", "promoted") else whole(self, node, run_id, expected, new, *more)
-RegionNodes.move = move
-raise SystemExit(main())
-"""
+PARTIAL_ADOPTION = [sys.executable, Path(__file__).with_name("partial_adoption.py")]
 
 
 @pytest.fixture(scope="module")
@@ -29,6 +25,28 @@ def east(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RestoredRegion]:
         yield made
     finally:
         made.stop()
+
+
+def fence_misses(east: RestoredRegion, *names: str, status: Reply | None = None) -> Rules:
+    """Docker rules by which the fence misses these nodes, until a `region status` succeeds after it.
+
+    `status` replaces the answer to that command.
+    """
+    nodes, fenced, recovered = east.docker.settings["NODES"], False, False
+    for closed_port, name in enumerate(names, 1):
+        nodes = nodes.replace(f":{east.region.nodes[name].port}", f":{closed_port}")
+
+    def on_fence(call: Call) -> Exec | None:
+        nonlocal fenced
+        fenced = True
+        return None if recovered else east.docker.holdfast(call, NODES=nodes)
+
+    def on_status(_: Call) -> Reply | None:
+        nonlocal recovered
+        recovered = fenced and status is None
+        return status if fenced else None
+
+    return {"* region fence*": on_fence, "* region status*": on_status}
 
 
 def two_writes(east: RestoredRegion, first: str, second: str) -> str:
@@ -68,24 +86,22 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
     assert "is before the first" in output, output
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, [])
 
-    (east.place / "no_compare").touch()
-    code, output = east.play("restore_region", to=to, confirm="east")
+    with east.docker.override({"exec * compare *": Reply(stderr="the comparison crashed", code=1)}):
+        code, output = east.play("restore_region", to=to, confirm="east")
     assert "the comparison crashed" in output, output
     assert (code != 0, east.staged()) == (True, []), "the failed run must remove its staged data"
-    (east.place / "no_compare").unlink()
     code, output = east.play("restore_region", to=to, confirm="west")
     assert "'west' is not 'east'" in output, output
     assert (code != 0, east.region.states(), east.staged()) == (True, ["member"] * 3, [])
 
     # Interrupt the run after the data swap. The same command resumes it; other commands are refused.
-    (east.place / "stuck").write_text("db_g3")
-    code, output = east.play("restore_region", to=to, confirm="east")
+    with east.docker.override({"start db_g3": Reply(stderr="the daemon does not answer", code=1)}):
+        code, output = east.play("restore_region", to=to, confirm="east")
     assert code != 0
     assert "db_g1 CP: 1 keys get an older value, 1 disappear" in output, output
     assert "the daemon does not answer" in output, output
     assert "for example: ap:k (changed)" in output, output
     assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], "the record must not contain user keys"
-    (east.place / "stuck").unlink()
     first_run = east.runs()[-1]
     code, output = east.play("restore_key", face="cp", key="k", to=to)
     assert f"-e abandon={first_run}" in output, output
@@ -117,17 +133,15 @@ def test_a_run_that_swapped_no_data_can_be_abandoned(east: RestoredRegion) -> No
     """Three cases: interrupted after fencing one node, no node fenced, and interrupted while stopping the fenced nodes."""
     to = two_writes(east, "old", "new")
     kept = east.kept()
-    for fault, nodes, expected in (
-        ("mute", "db_g2 db_g3", "nobody answers"),
-        ("missed", "db_g1 db_g2 db_g3", "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped."),
-        ("busy", "db_g3", "the daemon is busy"),
+    for fault, expected in (
+        (fence_misses(east, "db_g2", "db_g3", status=Reply(stderr="nobody answers", code=1)), "nobody answers"),
+        (fence_misses(east, *east.region.nodes), "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped."),
+        ({"stop db_g3": Reply(stderr="the daemon is busy", code=1)}, "the daemon is busy"),
     ):
-        for name in ("missed", "mute") if fault == "mute" else (fault,):
-            (east.place / name).write_text(nodes)
-        code, output = east.play("restore_region", to=to, confirm="east")
+        with east.docker.override(fault):
+            code, output = east.play("restore_region", to=to, confirm="east")
         assert expected in output, output
         assert (code != 0, east.kept()) == (True, kept)
-        (east.place / fault).unlink(missing_ok=True)
         run = east.runs()[-1]
         code, output = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
         assert f"-e abandon={run} cancels" in output, output
@@ -143,8 +157,8 @@ def test_no_data_is_swapped_if_the_fence_misses_a_node(east: RestoredRegion) -> 
     """A rerun succeeds with new epochs, because the epoch of a lifted fence cannot be reused."""
     to = two_writes(east, "older", "newer")
     kept = east.kept()
-    (east.place / "missed").write_text("db_g2")
-    code, output = east.play("restore_region", to=to, confirm="east")
+    with east.docker.override(fence_misses(east, "db_g2")):
+        code, output = east.play("restore_region", to=to, confirm="east")
     assert "The fence did not reach db_g2, so no data was swapped. The region is serving as before" in output, output
     assert (code != 0, east.kept()) == (True, kept)
     assert_all_vote(east)
@@ -159,11 +173,10 @@ def test_no_data_is_swapped_if_the_fence_misses_a_node(east: RestoredRegion) -> 
 def test_a_restore_that_promoted_only_some_nodes_can_be_resumed(east: RestoredRegion) -> None:
     """Two of three nodes are promoted. That quorum accepts writes, but cannot read restored keys until the third is promoted."""
     to = two_writes(east, "before", "after")
-    (east.place / "cut").write_text(PARTIAL_ADOPTION)
-    code, output = east.play("restore_region", to=to, confirm="east")
+    with east.docker.override({"* region adopt*": lambda call: east.docker.holdfast(call, PARTIAL_ADOPTION)}):
+        code, output = east.play("restore_region", to=to, confirm="east")
     assert "not all nodes are promoted" in output, output
     assert (code != 0, east.region.states()) == (True, ["promoted", "promoted", "recovering"])
-    (east.place / "cut").unlink()
     run = east.runs()[-1]
     code, output = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
     assert f"Run {run} started to restore" in output, output
@@ -178,7 +191,7 @@ def test_a_restore_that_promoted_only_some_nodes_can_be_resumed(east: RestoredRe
 def test_restore_key_uses_the_active_regions_epoch(east: RestoredRegion) -> None:
     """The other region is fenced at a higher epoch, but writes and responses still carry the active region's epoch."""
     to = two_writes(east, "wanted", "wrong")
-    with west_fenced(east.root / "west", east.place, epoch=99):
+    with west_fenced(east.root / "west", east.docker, epoch=99):
         code, output = east.play("restore_key", face="cp", key="k", to=to, write="yes", confirm="k")
     assert code == 0, output
     assert east.cp.read("k").json["value"] == "wanted"
@@ -236,12 +249,17 @@ def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
     """A run that loses its lock while fencing swaps no data; one that loses it while swapping promotes no node. A rerun finishes."""
     to = two_writes(east, "kept", "undone")
     kept, lock = east.kept(), east.root / "db_g1.lock"
-    for at, states, swapped in (("region fence", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
-        (east.place / "thief").write_text(json.dumps({"at": at, "lock": str(lock)}))
-        code, output = east.play("restore_region", to=to, confirm="east")
+
+    def take_over_lock(call: Call) -> None:
+        new = east.place / f"lock.{id(call)}"  # several hosts may call at once
+        new.write_text(json.dumps(json.loads(lock.read_text()) | {"run": "another", "holder": "somebody"}))
+        new.rename(lock)
+
+    for at, states, swapped in (("* region fence*", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
+        with east.docker.override({at: take_over_lock}):
+            code, output = east.play("restore_region", to=to, confirm="east")
         assert "it belongs to somebody" in output, output
         assert (code != 0, east.region.states(), len(east.kept())) == (True, states, len(kept) + swapped)
-        (east.place / "thief").unlink()
         lock.unlink()
     code, output = east.play("restore_region", to=to, confirm="east")
     assert code == 0, output

@@ -7,14 +7,17 @@ import re
 import shlex
 import shutil
 import subprocess
+import time
 
 import pytest
 
-from tests.restores.restores import KINDS, moment, next_second, repository, running, west_fenced
+from tests.restores.restores import repository, running, west_fenced
 from tests.support.loaded_ansible import playbook
-from tests.support.local_servers import until
-from tests.support.programs import write_program
+from tests.support.repositories.servers import KINDS
 from tests.support.role_modules import load_file
+from tests.support.service.backups import moment, next_second
+from tests.support.stubs import Stub
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.root  # the role gives files to the node's user
 
@@ -130,10 +133,13 @@ def systemctl(restores):
     """A fake systemctl for holdfast-backup@db_g1: takes a backup and uploads it to the yielded repository."""
     with repository("here", restores.cluster.root / "restic") as repo:
         store = restores.backups.store
-        collect = [restores.place / "docker", "exec", "backup_db_g1", "holdfast", "backup", *restores.backups.collecting]
-        upload = [*repo.restic()[:-1], "backup", "--tag", "db_g1", store / "sets", store / "files"]
-        steps = ['[ "$*" = "start holdfast-backup@db_g1" ]', *(shlex.join(map(str, step)) for step in (collect, upload))]
-        write_program(restores.place / "systemctl", "#!/bin/sh -e\n" + "\n".join(steps) + "\n")
+
+        def back_up(_):
+            restores.docker("exec", "backup_db_g1", "holdfast", "backup", *restores.backups.collecting)
+            repo.upload(store)
+            return ""
+
+        Stub(restores.place / "systemctl", {"start holdfast-backup@db_g1": back_up})
         restores.backups.collect()
         repo.upload(store)
         yield repo
@@ -165,7 +171,7 @@ def test_a_restore_from_the_repository_uploads_a_fresh_backup_first(restores, sy
 
 def test_a_drill_refreshes_only_outdated_backups(tmp_path):
     """A refresh takes a new backup on the node's host. That host may be gone, so it must not be needed if the backup is recent."""
-    write_program(tmp_path / "systemctl", f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
+    systemctl = Stub(tmp_path / "systemctl", {"start holdfast-backup@*": ""})
     backups = [
         {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
         {"host": "localhost", "node": "db_g2", "at": "2026-05-01T10:18:00.123456789Z"},
@@ -176,7 +182,7 @@ def test_a_drill_refreshes_only_outdated_backups(tmp_path):
     for options in (["--check"], []):
         done = playbook(tmp_path / "play.yml", "-i", "unused,", *options, PATH=f"{tmp_path}:{os.environ['PATH']}")
         assert done.returncode == 0 and "systemctl start holdfast-backup@db_g1" in done.stdout, done.stdout + done.stderr
-    assert (tmp_path / "started").read_text() == "start holdfast-backup@db_g1\n"
+    assert systemctl.called() == ["start holdfast-backup@db_g1"]
 
 
 def test_impossible_restores_are_refused_before_any_change(restores):
@@ -205,10 +211,14 @@ def test_impossible_restores_are_refused_before_any_change(restores):
         code, output = restores.play(*variables.pop("verbs", ["find"]), **variables)
         assert code != 0 and expected in output, output
     (restores.data / ".restore").mkdir()
-    (restores.place / "huge").touch()
-    code, output = restores.play("find")
+
+    def larger_than_any_disk(call):
+        plan = subprocess.check_output(restores.docker.holdfast(call).argv, text=True)
+        return plan.replace('"bytes": ', '"bytes": 1' + "0" * 18)
+
+    with restores.docker.override({"* backup plan *": larger_than_any_disk}):
+        code, output = restores.play("find")
     assert code != 0 and "holdfast-deploy leftovers" in output, output
-    (restores.place / "huge").unlink()
     with (restores.data / ".restore/.db_g1.restore.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         code, output = restores.play("find")
@@ -220,7 +230,7 @@ def test_impossible_restores_are_refused_before_any_change(restores):
 def test_the_other_regions_fence_epoch_does_not_block_a_restore(restores):
     """The other region is fenced at a higher epoch than the active one, but nothing was written at that epoch."""
     restores.backups.collect()
-    with west_fenced(restores.cluster.root / "west", restores.place, epoch=9):
+    with west_fenced(restores.cluster.root / "west", restores.docker, epoch=9):
         assert json.loads(restores.docker("exec", "app_cp_2", "holdfast", "region", "status"))["epoch"] == 9
         code, output = restores.play("find", "others")
         assert code == 0, output
@@ -256,6 +266,7 @@ def test_a_host_without_local_backups_restores_from_the_repository(restores, rep
     repo.upload(restores.store / "db_g1")
     shutil.rmtree(restores.store)
     restores.lose_data()
+    restores.docker.add({"inspect *.State.Status* db_g2": "exited"})
     left = restores.tree()
     for expected, variables in {
         "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {"password": "wrong"},
@@ -289,7 +300,7 @@ def test_an_older_base_is_downloaded_only_if_the_newer_one_is_damaged(restores, 
         client.set("cp:younger", "1")
         next_second()
         client.bgrewriteaof()
-        until(lambda: not list(restores.own.rglob(older.name)), "the rewrite does not end")
+        wait_for("the AOF rewrite ends", lambda: not list(restores.own.rglob(older.name)))
         restores.backups.collect()
     [newer] = set(store.glob("files/*/*.base.*")) - {older}
     with repository("here", tmp_path / "restic") as repo:
@@ -355,6 +366,6 @@ def test_verify_fails_for_a_missing_key_or_a_non_voting_node(restores):
 
 def test_verify_fails_if_an_app_instance_restarted_during_the_restore(restores):
     restores.backups.collect()
-    (restores.place / "started_again").touch()
+    restores.docker.add({"inspect *.State.StartedAt*": lambda _: f"/app_cp_1 {time.time()}"})
     code, output = restores.play("find", "verify")
     assert code != 0 and "during the restore: /app_cp_1" in output, output

@@ -17,7 +17,7 @@ from tests.restores.restored_regions import RestoredRegion
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.local_servers import listens, until
+from tests.support.local_servers import listens
 from tests.support.plays import run_play
 from tests.support.programs import succeeded
 from tests.support.service import cluster
@@ -26,6 +26,7 @@ from tests.support.service.states import state
 from tests.support.service.two_regions import NAMES, Regions
 from tests.support.tfstate_project import MANUAL_URL, NAME, URL, installed, manual
 from tests.support.tfstate_steps import Steps, failed
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 ENCRYPTION = """
@@ -51,7 +52,7 @@ class Zone:
             self.edge = cleanup.enter_context(subprocess.Popen(command, stdout=log, stderr=log))
         cleanup.callback(self.edge.kill)
         self.port, self.powered = ports[5001], True
-        until(lambda: listens(self.port), place / "edge.log")
+        wait_for("the edge listens", lambda: listens(self.port), logs=[place / "edge.log"])
 
 
 class LoopbackSite:
@@ -66,7 +67,7 @@ class LoopbackSite:
         self.world, self.ca_file, authority = world, str(place / "ca.pem"), Authority("Test root")
         (place / "ca.pem").write_text(pem(authority.certificate))
         self.zones = [Zone(region, node, authority, cleanup) for region, node in zones]
-        until(self.zones[0].app.ready, self.zones[0].app.log)
+        wait_for("the app is ready", self.zones[0].app.ready, logs=[self.zones[0].app.log])
         self.url = f"https://127.0.0.1:{self.zones[0].port}"
 
     def connect(self) -> socket.socket:
@@ -92,7 +93,7 @@ class LoopbackSite:
             (east.root / "redis" / name / "replication.conf").touch()
         env = east.env("cp", LOCAL_NODES=",".join(NAMES), REDIS_USERNAME="tester", HOST_DIR=str(east.root), PEER_REGION="west")
         with subprocess.Popen([*cluster.program(None), "switchover", "--epoch=2", "--reason=a test"], env=env) as worker:
-            until(lambda: "fenced" in west.states(), "west was not fenced")
+            wait_for("west is fenced", lambda: "fenced" in west.states())
             yield
         assert worker.returncode == 0
 
@@ -244,12 +245,12 @@ def test_traefik_reloads_its_configuration_when_the_key_changes(site, tmp_path):
     with log.open("w") as out, subprocess.Popen(command, env={}, stdout=out, stderr=out) as traefik, requests.Session() as browser:
         browser.trust_env = False
         try:
-            until(lambda: listens(port), log)
+            wait_for("the proxy listens", lambda: listens(port), logs=[log])
             for path in ("/first", "/second"):
                 url, router = f"http://127.0.0.1:{port}{path}", {"rule": f"Path(`{path}`)", "service": "ping@internal"}
                 assert browser.get(url, timeout=10).status_code == 404
                 Client(site.url, site.token, site.ca_file).put("config/traefik", json.dumps({"http": {"routers": {"only": router}}}))
-                until(lambda url=url: browser.get(url, timeout=10).ok, log)
+                wait_for("the proxy serves", lambda url=url: browser.get(url, timeout=10).ok, logs=[log])
         finally:
             traefik.kill()
 
