@@ -7,6 +7,7 @@ import shutil
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 import yaml
@@ -14,12 +15,11 @@ import yaml
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 from tests.support.plays import LOCAL
-from tests.support.programs import succeeded, write_program
-from tests.support.real_regions import ssh
+from tests.support.programs import succeeded
 from tests.support.role_modules import copy_common
+from tests.support.stubs import Reply, Stub
 from tests.support.waiting import wait_for
 
-__all__ = ["ssh"]  # a fixture
 pytestmark = pytest.mark.long
 
 ROLES = {"a": "read", "b": "write", "c": "admin"}
@@ -56,7 +56,7 @@ class Deployment:
             file.write_text(yaml.dump([task for task in yaml.safe_load(file.read_text()) if "tokens" in task["name"]]))
         for name in ("group_vars", "_lock.yml", "_unlock.yml"):
             (place / name).symlink_to(ROOT / "playbooks" / name)
-        write_program(place / "docker", '#!/bin/sh\ntest ! -e "$HOST_ROOT/broken"\n')
+        Stub(place / "docker", {"ps *": lambda call: Reply(code=int(Path(call.env["HOST_ROOT"], "broken").exists()))})
         paths = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{place}:{os.environ['PATH']}"}
         for name, text in {"site": SITE, "tokens": (ROOT / "playbooks/tokens.yml").read_text()}.items():
             plays = [play | {"environment": paths} if "hosts" in play else play for play in yaml.safe_load(text)]

@@ -192,6 +192,6 @@ def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
     ungated = Stage(tmp_path)
     with (tmp_path / "strategies/here.py").open("a") as strategy:
-        strategy.write("from holdfast_ops.runbook.gate import Gate\nGate._shut = property(lambda _: False, lambda *_: None)\n")
+        strategy.write("from holdfast_ops.runbook.gate import Gate; Gate._shut = property(lambda _: False, lambda *_: None)\n")
     result = ungated.run("dr_failback", dead=("a1", "b1"))
     assert "dns_failover/point" in [entry for _, entry, _ in result.called], result.output

@@ -2,19 +2,18 @@
 
 import os
 import re
-import shlex
 import socket
 import time
 
 import pytest
 from holdfast.evidence import drill
 
-from tests.support.programs import write_program
-from tests.support.real_regions import NAMES, PASSWORD, program, regions, ssh
+from tests.support.containers import LIST_RUNNING, app_instance
 from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays, use_real_tasks
+from tests.support.service.cluster import PASSWORD
+from tests.support.service.two_regions import NAMES
+from tests.support.stubs import Stub
 from tests.support.waiting import wait_for
-
-__all__ = ["regions", "ssh"]  # fixtures
 
 SWITCHING = {"region/fence", "region/hand_over", "region/switchover", "dns_failover/point", "redis_node/promote"}
 HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchover_supported"}
@@ -29,10 +28,7 @@ def called(run):
 def failover(tmp_path, regions, ssh):
     """A function that runs dr_failover.yml to east, with real planning, detaching and promotion of its replicas."""
     east, docker = regions.east, tmp_path / "bin/docker"
-    docker.parent.mkdir()
-    settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
-    settings.append('[ "$1" != ps ] || exec echo app_cp_2')
-    write_program(docker, "\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
+    Stub(docker, app_instance("app_cp_2", east.env("cp")))
     stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
     use_real_tasks(stage, "region", "plan", "observe", "promote")
     detach = [
@@ -163,15 +159,13 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
 @pytest.mark.parametrize("owner", ["west", "east"])
 def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(tmp_path, credentials, ssh, owner):
     """Fails over to east. `owner` is the region in the guard of db_g2, which is on the second host."""
-    script = f"""#!/bin/sh
-case $2 in
-    db_g1) echo east ;;
-    db_g2) echo {owner} ;;
-    app_cp_1) echo '{{"state": "armed", "claimable": true, "reason": "AGENTS_REASON"}}' ;;
-    *) echo edge app_cp_1 app_ap_1 ;;
-esac
-"""
-    write_program(tmp_path / "docker", script)
+    rules = {
+        LIST_RUNNING: "edge app_cp_1 app_ap_1",
+        "exec db_g1 * hget holdfast:guard region": "east",
+        "exec db_g2 * hget holdfast:guard region": owner,
+        "exec app_cp_1 holdfast region *": '{"state": "armed", "claimable": true, "reason": "AGENTS_REASON"}',
+    }
+    Stub(tmp_path / "docker", rules)
     stage = Stage(tmp_path / "stage", PATH=f"{tmp_path}:{os.environ['PATH']}")
     use_real_tasks(stage, "region", "auto", "taken_over", "no_takeover")
     use_real_tasks(stage, "drill", "credentials", "route")

@@ -1,8 +1,8 @@
 """runbooks/find_slow.yml takes components out of service and returns them. Real tasks, with fake `holdfast` and `docker`."""
 
+import json
 import os
 import shutil
-import sys
 from pathlib import Path
 
 import pytest
@@ -11,47 +11,30 @@ from tests.support import ROOT
 from tests.support.loaded_python import python
 from tests.support.programs import write_program
 from tests.support.runbook_stage import Run, Stage
+from tests.support.stubs import Call, Stub
 
-#: A fake `holdfast` that prints a host's measurements. Each host's Python wrapper sets HOST.
-HOLDFAST = """#!{python} -IS
-import json, os, pathlib
-host, nodes = os.environ["HOST"], ["db_g1", "db_g2", "db_g3"]
-place = pathlib.Path(os.environ["STATES"])
-own = {{"a1": ["db_g1"], "b1": ["db_g2", "db_g3"], "d1": ["db_g1"]}}[host]
-took = lambda ms: {{"average": ms, "median": ms, "worst": ms, "tried": 9, "lost": 0}}
-states = dict.fromkeys(own, "votes") | dict.fromkeys(["app_cp_1", "app_ap_1"], "ready") | {{"app_replicate": "runs"}}
-states |= {{name: "stopped" for name in states if (place / f"{{host}} {{name}}").exists()}}
-print(json.dumps({{
-    "region": "west" if host == "d1" else "east", "serves": host != "d1", "states": states, "replicas": {{}}, "edge": {{}},
-    "ways": {{node: took(0.2) for node in nodes}}, "reads": {{node: took(300 if node == "db_g1" else 1) for node in nodes}},
-    "nodes": {{}}, "host": {{}},
-}}))
-"""
-DOCKER = """#!/bin/sh
-case "$*" in
-  ps*) exit ;;  # skips the quorum check, which tests/roles/redis_node/test_redis_voters.py covers
-  exec*) echo PONG; exit ;;
-esac
-[ "$1" = compose ] && shift
-action=$1; shift
-for name; do
-  echo "$action $HOST $name" >> "$STATES/done"
-  if [ "$action" = stop ]; then touch "$STATES/$HOST $name"; else rm -f "$STATES/$HOST $name"; fi
-done
-"""
+NODES = {"a1": ["db_g1"], "b1": ["db_g2", "db_g3"], "d1": ["db_g1"]}
+
+
+def took(ms: float) -> dict[str, float]:
+    return {"average": ms, "median": ms, "worst": ms, "tried": 9, "lost": 0}
 
 
 class Zones:
     """Two active hosts and one standby host."""
 
     def __init__(self, place: Path) -> None:
-        self.states = place / "states"
-        self.states.mkdir()
-        self.stage = Stage(place / "stage", STATES=str(self.states), PATH=f"{place}:{os.environ['PATH']}")
-        for name, text in {"holdfast": HOLDFAST.format(python=sys.executable), "docker": DOCKER}.items():
-            write_program(place / name, text)
+        self.stopped: set[tuple[str, str]] = set()
+        self.changes: list[str] = []
+        self.stage = Stage(place / "stage", PATH=f"{place}:{os.environ['PATH']}")
+        Stub(place / "holdfast", {"slow *": self._measure})
+        rules = {
+            "ps *": "",  # skips the quorum check, which tests/roles/redis_node/test_redis_voters.py covers
+            "exec db_g? redis-cli -e ping": "PONG",
+        }
+        Stub(place / "docker", rules | dict.fromkeys(["compose stop *", "compose start *", "start *"], self._change))
         for host in ("a1", "b1", "d1", "o1"):
-            write_program(place / host, f'#!/bin/sh\nexport HOST={host}\nexec {python()} "$@"\n')
+            write_program(place / host, f'#!/bin/sh\nHOST={host} exec {python()} "$@"\n')
         for role, files in {
             "slow": ("look", "tell", "plan", "verify"),
             "app": ("drain", "start"),
@@ -69,6 +52,26 @@ class Zones:
             "redis_node_nodes": [{"name": "db_g1"}],
         }
 
+    def _measure(self, call: Call) -> str:
+        host, nodes = call.env["HOST"], ["db_g1", "db_g2", "db_g3"]
+        states = dict.fromkeys(NODES[host], "votes")
+        states |= {"app_cp_1": "ready", "app_ap_1": "ready", "app_replicate": "runs"}
+        measured = {
+            "region": "west" if host == "d1" else "east",
+            "serves": host != "d1",
+            "states": states | {name: "stopped" for name in states if (host, name) in self.stopped},
+            "ways": {node: took(0.2) for node in nodes},
+            "reads": {node: took(300 if node == "db_g1" else 1) for node in nodes},
+        }
+        return json.dumps(measured | {"replicas": {}, "edge": {}, "nodes": {}, "host": {}})
+
+    def _change(self, call: Call) -> str:
+        host, action = call.env["HOST"], "stop" if "stop" in call.args else "start"
+        for name in call.after(action):
+            self.changes.append(f"{action} {host} {name}")
+            (self.stopped.add if action == "stop" else self.stopped.discard)((host, name))
+        return ""
+
     def run(self, **given: str) -> Run:
         part = given.get("out") or given.get("back") or ""
         left = tuple({"out", "confirm"} - set(given) - ({"confirm"} if part else set()))
@@ -76,9 +79,7 @@ class Zones:
 
     def docker_calls(self) -> list[str]:
         """Return and clear the log of Docker commands."""
-        log = self.states / "done"
-        lines = log.read_text().splitlines() if log.exists() else []
-        log.unlink(missing_ok=True)
+        lines, self.changes = self.changes, []
         return lines
 
 
@@ -103,8 +104,7 @@ def test_a_zones_app_instances_stop_before_its_node(zones):
     out = zones.run(out="a1")
     assert out.code == 0 and zones.docker_calls() == [f"stop a1 {name}" for name in [*INSTANCES, "db_g1"]], out.output
     assert "not running" in out.output, "the output must show the status after the zone was stopped"
-    for part in zones.states.iterdir():
-        part.unlink()
+    zones.stopped.clear()
 
 
 @pytest.mark.long
@@ -122,7 +122,7 @@ def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(
         assert refused.code == 2 and expected in refused.output and zones.docker_calls() == [], refused.output
     back = zones.run(back="a1")
     assert back.code == 0 and zones.docker_calls() == [f"start a1 {name}" for name in ["db_g1", *INSTANCES]], back.output
-    assert not list(zones.states.iterdir())
+    assert not zones.stopped
 
 
 @pytest.mark.parametrize(

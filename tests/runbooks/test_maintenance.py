@@ -7,10 +7,13 @@ import shutil
 import pytest
 
 from tests.support import ROOT
+from tests.support.containers import CLUSTER_LOGIN, redis_cli
 from tests.support.programs import write_program
-from tests.support.real_regions import NAMES, PASSWORD, program
 from tests.support.runbook_stage import ROLE_FACTS, Stage
+from tests.support.service.cluster import program
+from tests.support.service.two_regions import NAMES
 from tests.support.service.witnessed import running
+from tests.support.stubs import Stub
 from tests.support.waiting import wait_for
 
 NODES = {"a1": ["db_g1"], "b1": ["db_g2"], "c1": ["db_g3"], "d1": list(NAMES), "o1": []}
@@ -46,8 +49,8 @@ def stage(tmp_path, world):
         (tmp_path / host).mkdir()
         settings = [f"{name}={value}" for name, value in region.env("cp").items()]
         write_program(tmp_path / host / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
-        login = f"-p {region.nodes[NODES[host][0]].port} --user tester --pass {PASSWORD}"
-        write_program(tmp_path / host / "docker", f'#!/bin/sh\nshift 3\nexec redis-cli {login} "$@"\n')
+        node = region.nodes[NODES[host][0]]
+        Stub(tmp_path / host / "docker", {"exec db_g? redis-cli *": redis_cli(node.port, *CLUSTER_LOGIN)})
     world.arm()
     return made
 

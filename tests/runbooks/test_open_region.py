@@ -7,12 +7,12 @@ import pytest
 from holdfast_ops.region import plan
 
 from tests.support import ROOT
-from tests.support.programs import write_program
-from tests.support.real_regions import NAMES, program, regions, ssh
+from tests.support.containers import app_instance
 from tests.support.runbook_stage import Stage
+from tests.support.service.two_regions import NAMES
+from tests.support.stubs import Stub
 from tests.support.waiting import wait_for
 
-__all__ = ["regions", "ssh"]  # fixtures
 REAL = ("opening", "closed", "open", "fence")
 
 
@@ -26,10 +26,7 @@ def stage(tmp_path, regions):
         path = f'  environment: {{PATH: "{made.place}/{{{{ region }}}}:/usr/bin"}}\n'
         (role / f"tasks/{entry}.yml").write_text(tasks.replace("  holdfast_command:", f"{path}  holdfast_command:"))
     for here, other in ((regions.west, "east"), (regions.east, "west")):
-        words = [f"export {name}='{value}'" for name, value in here.env("cp", PEER_REGION=other).items()]
-        words += ['[ "$1" != ps ] || exec echo app_cp_2', "shift 3", f'exec {" ".join(program(None))} "$@"']
-        (made.place / here.name).mkdir()
-        write_program(made.place / here.name / "docker", "\n".join(["#!/bin/sh", *words, ""]))
+        Stub(made.place / here.name / "docker", app_instance("app_cp_2", here.env("cp", PEER_REGION=other)))
     return made
 
 

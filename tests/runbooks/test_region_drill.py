@@ -3,15 +3,14 @@
 molecule/tests/proofs/test_aborted_drills.py shows on the lab what a client and a pager see.
 """
 
+import shutil
 import signal
+from pathlib import Path
 
 import pytest
 
 from tests.support.programs import write_program
-from tests.support.real_regions import ssh
 from tests.support.runbook_stage import Stage, play_lines, plays, use_real_tasks
-
-__all__ = ["ssh"]  # a fixture
 
 ISOLATED_AT = "2026-03-01T10:00:00.123Z"
 FAULT_ENDS = {"power": ["drill/power_on"], "partition": ["firewall/rejoin"], "link": ["firewall/rejoin"], "none": []}
@@ -136,12 +135,7 @@ def test_hosts_are_powered_on_only_after_an_interrupted_power_off_has_ended(tmp_
     use_real_tasks(stage, "drill", "setup", "start", "power_on")
     for entry in ("drill/probe", "drill/rolled_back", "monitoring/silence"):
         stage._role(*entry.split("/"))
-    off = f"""#!/bin/sh
-kill -INT "$(echo "$HOLDFAST_RUN" | grep -oP '"pid": \\K\\d+')"
-timeout 60 sh -c 'until [ -e {tmp_path}/log ] || grep -q -- "-> FLOCK.*READ" /proc/locks; do sleep 0.1; done'
-echo off >> {tmp_path}/log
-"""
-    write_program(tmp_path / "off", off)
+    shutil.copy(Path(__file__).with_name("interrupted_power_off.sh"), tmp_path / "off")
     write_program(tmp_path / "on", f"#!/bin/sh\necho on >> {tmp_path}/log\n")
     commands = {"drill_power_off_command": f"{tmp_path}/off", "drill_power_on_command": f"{tmp_path}/on"}
     done = stage.run("dr_failover", drill=True, fault="power", drills_allowed=True, ansible_port=ssh, **commands)

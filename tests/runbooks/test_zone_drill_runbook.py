@@ -4,33 +4,27 @@ import json
 import os
 import shlex
 import subprocess
+from pathlib import Path
 
 import pytest
 from holdfast_cli.deploy import init
 
 from tests.support import ROOT
+from tests.support.containers import CLUSTER_LOGIN, app_instance, redis_cli
 from tests.support.host_variables import add_vault
 from tests.support.init_arguments import arguments
 from tests.support.loaded_ansible import playbook
 from tests.support.plays import HERE
 from tests.support.programs import write_program
-from tests.support.real_regions import program
-from tests.support.waiting import wait_for
-
-# isort: split
-from tests.support.service.cluster import TOKENS, Cluster, free_port
+from tests.support.service.cluster import TOKENS, Cluster, free_port, program
 from tests.support.service.pki import authority, certificate
+from tests.support.stubs import Stub
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 PATH = f"{ROOT}/.venv/bin:{os.environ['PATH']}"
 NUMBERS = (1, 2, 3)
-POWER = """#!/bin/sh
-cd "$(dirname "$0")"
-case $1 in
-off) kill -STOP "$(cat $2.node)"; kill -KILL "$(cat $2.pid)"; rm $2.pid ;;
-on) kill -CONT "$(cat $2.node)"; [ -e $2.pid ] || haproxy -D -f $2.cfg -p $2.pid ;;
-esac
-"""
+POWER = Path(__file__).with_name("zone_power.sh")
 
 
 class Sites:
@@ -39,8 +33,10 @@ class Sites:
         leaf = certificate(place, authority(place, "ca"), "edge", ",".join(f"IP:127.0.0.{n}" for n in NUMBERS))
         (place / "edge.pem").write_text("".join(part.read_text() for part in leaf))
         (place / "token").write_text(TOKENS["boss"])
-        write_program(place / "power", POWER)
-        write_program(place / "docker", '#!/bin/sh\ncase $1 in ps) echo app_cp_1 ;; exec) shift 2; exec "$@" ;; esac\n')
+        write_program(place / "power", POWER.read_text())
+        docker = Stub(place / "docker", app_instance("app_cp_1", cluster.env("cp")))
+        for name, node in cluster.nodes.items():
+            docker.add({f"exec {name} redis-cli *": redis_cli(node.port, *CLUSTER_LOGIN)})
         settings = [f"{name}={value}" for name, value in cluster.env("cp").items()]
         write_program(place / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
         for n in NUMBERS:

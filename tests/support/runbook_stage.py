@@ -114,60 +114,6 @@ ROLE_FACTS: dict[str, Any] = {
     },
     "upkeep_replace_steps": ["make b1 of the empty host"],
 }
-#: The action plugin that every stub role calls. It logs the call, and injects failures.
-CALL = """
-import json, os
-from pathlib import Path
-from ansible.errors import AnsibleConnectionFailure
-from ansible.plugins.action import ActionBase
-class ActionModule(ActionBase):
-    def run(self, tmp=None, task_vars=None):
-        entry, host = self._task.args["entry"], task_vars["inventory_hostname"]
-        if host in task_vars["dead"] or task_vars.get("lost_at") == [entry, host]:
-            raise AnsibleConnectionFailure(f"{host} does not answer")
-        file, _, line = self._task.play.get_path().rpartition(":")
-        call, undoes = f"{line}|{entry}|{host}", file.endswith("put_back.yml")
-        with Path(task_vars["stage_directory"], "undone" if undoes else "called").open("a") as called:
-            called.write(call + "\\n")
-        if number := task_vars.get("signals", {}).get(entry):
-            os.kill(json.loads(os.environ["HOLDFAST_RUN"])["pid"], number)
-        return {"failed": task_vars["broken"] in (call, entry), "msg": "as the test wants it"}
-"""
-#: A stub for the module runbook_lock.
-LOCK = """
-from ansible.plugins.action import ActionBase
-class ActionModule(ActionBase):
-    def run(self, tmp=None, task_vars=None):
-        called = {"entry": f"lock/{self._task.args['state']}"}
-        task = self._task.copy()
-        task.args = called
-        given = self._connection, self._play_context, self._loader, self._templar, self._shared_loader_obj
-        call = self._shared_loader_obj.action_loader.get("call", task, *given)
-        return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}, "rival": {}}
-"""
-#: A stub for the module deployed_checkout, which reports no earlier deployment.
-NO_CHECKOUT = """
-from ansible.plugins.action import ActionBase
-class ActionModule(ActionBase):
-    def run(self, tmp=None, task_vars=None):
-        return {"record": {}}
-"""
-#: The linear strategy, but running tasks in-process: forking for each task would dominate the run time.
-IN_PROCESS_STRATEGY = f"""
-import sys
-from ansible.executor.process.worker import WorkerProcess
-from ansible.plugins import strategy
-from ansible.plugins.strategy.linear import StrategyModule as Linear
-sys.path.append({str(ROOT / "plugins")!r})
-from ansible_patches.prepared_workers import run_in_place, start_process
-class Here(WorkerProcess):
-    def start(self):  # since ansible-core 2.21 these two wait for the main thread
-        (start_process if self._task.action.endswith(("add_host", "group_by")) else run_in_place)(self)
-class StrategyModule(Linear):
-    def run(self, *arguments, **named):
-        strategy.WorkerProcess = Here
-        return super().run(*arguments, **named)
-"""
 
 
 def entries(play: dict[str, Any]) -> list[str]:
@@ -232,10 +178,7 @@ class Stage:
         )
         for program in (place / "bin").iterdir():
             program.chmod(0o755)
-        actions = {"actions/call.py": CALL, "actions/runbook_lock.py": LOCK, "actions/deployed_checkout.py": NO_CHECKOUT}
-        for name, text in (actions | {"strategies/here.py": IN_PROCESS_STRATEGY}).items():
-            (place / name).parent.mkdir(exist_ok=True)
-            (place / name).write_text(text)
+        shutil.copytree(Path(__file__).with_name("stage_plugins"), place, dirs_exist_ok=True)
         self._roles()
         self.env = {
             "ANSIBLE_ACTION_PLUGINS": f"{place}/actions",

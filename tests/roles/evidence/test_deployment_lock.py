@@ -9,10 +9,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
-from tests.support.real_regions import ssh
 from tests.support.runs import OPERATOR, RUNBOOK, Runs
-
-__all__ = ["ssh"]  # a fixture
 
 DEPLOYMENT = f"""
 - ansible.builtin.import_playbook: {ROOT}/playbooks/_lock.yml

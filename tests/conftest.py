@@ -1,21 +1,9 @@
-"""Fixtures for runbook tests on real Redis nodes in two regions. Also re-exports helpers from the service's test cluster."""
+"""Fixtures that several test directories use."""
 
 import socket
 import threading
 
 import pytest
-
-from tests.support.service.cluster import PASSWORD, program
-from tests.support.service.two_regions import NAMES, Regions
-from tests.support.waiting import wait_for
-
-__all__ = ["NAMES", "PASSWORD", "program", "regions", "ssh", "wait_for"]
-
-
-@pytest.fixture
-def regions(tmp_path):
-    with Regions(tmp_path) as made:
-        yield made
 
 
 @pytest.fixture
