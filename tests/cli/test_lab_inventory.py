@@ -13,6 +13,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.programs import succeeded
+from tests.support.stubs import Reply, Stub
 
 HOSTS = ["a1,{}.11,east,a", "b1,{}.12,east,b", "c1,{}.13,east,c", "dr1,{}.14,west,d", "ops1,{}.15"]
 IMPORTS = (
@@ -89,7 +90,7 @@ def test_the_vault_is_not_rewritten_with_the_operators_production_password(lab):
 
 def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
     lab = Checkout(tmp_path)
-    (tmp_path / "bin/docker").symlink_to("/bin/false")
+    Stub(tmp_path / "bin/docker", {"network *": Reply(code=1)})
     create = "inventory.write(); hosts.make_network(Report('test', 1), hosts.Lab('172.30.77.0/24', '', []))"
     assert "172.30.77.0/24" in lab.run(sys.executable, "-c", IMPORTS + create, PATH=str(tmp_path / "bin")).stderr.splitlines()[-1]
     lab.python("inventory.write()", HOLDFAST_LAB_PREFIX="172.30.99")

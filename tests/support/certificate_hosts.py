@@ -17,25 +17,18 @@ from cryptography import x509
 
 from tests.support import ROOT
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.local_servers import free_port, listens, until
+from tests.support.local_servers import free_port, listens
 from tests.support.plays import run_play
 from tests.support.programs import succeeded, write_program
 from tests.support.role_rendering import render
+from tests.support.stubs import Call, Exec, Stub
+from tests.support.waiting import wait_for
 
 DAY = 86400
 PASSPHRASE = "a passphrase for one test"
 HOST_PATH = r"/(?:etc/(?:holdfast|systemd|docker|restic-rest-server)|var/lib|usr/local/lib)\b"
 SHIFTED_CLOCK = "import time\ntime.time = lambda real=time.time: real() + float(open(__file__.split('/usr/')[0] + '/clock').read())\n"
 OWN_ADDRESS = '((__import__("os").environ["ADDRESS"], '
-#: A fake `docker`: each container is a local process with a pid file.
-DOCKER = """#!/bin/sh
-case $1 in
-  ps) name=$(echo "$4" | tr -d '^$' | cut -d = -f 2); test ! -e {root}/$name.pid || echo $name ;;
-  inspect) cat {root}/$4.pid ;;
-  exec) shift 3; exec {root}/bin/redis-cli $(echo "$@" | sed 's|/etc/redis/tls|{root}/etc/holdfast/tls/redis_node|g') ;;
-  *) echo "$@" >> {root}/commands ;;
-esac
-"""
 
 
 def stub_system_task(task: dict) -> dict:
@@ -67,10 +60,23 @@ class Host:
         self.tls, self.store = self.root / "etc/holdfast/tls", self.root / "var/lib/holdfast-certificates"
         for directory in ("bin", "etc/systemd/system", "var/lib/prometheus/node-exporter"):
             (self.root / directory).mkdir(parents=True, exist_ok=True)
-        write_program(self.root / "bin/docker", DOCKER.format(root=self.root))
-        write_program(self.root / "bin/systemctl", f'#!/bin/sh\necho "$@" >> {self.root}/commands\n')
+        rules = {  # each container is a local process with a pid file; none may be restarted
+            "ps --quiet --filter name=^*$": self._container_id,
+            "inspect --format {{.State.Pid}} *": lambda call: (self.root / f"{call.args[-1]}.pid").read_text(),
+            "exec db_g1 redis-cli *": self._redis_cli,
+        }
+        Stub(self.root / "bin/docker", rules)
+        self.systemctl = Stub(self.root / "bin/systemctl", {"try-restart *": ""})
         self.env = os.environ | {"PATH": f"{self.root}/bin:{os.environ['PATH']}", "ADDRESS": address}
         self.set_clock(0)
+
+    def _container_id(self, call: Call) -> str:
+        name = call.args[-1].removeprefix("name=^").removesuffix("$")
+        return name if (self.root / f"{name}.pid").exists() else ""
+
+    def _redis_cli(self, call: Call) -> Exec:
+        arguments = [word.replace("/etc/redis/tls", f"{self.tls}/redis_node") for word in call.after("redis-cli")]
+        return Exec([self.root / "bin/redis-cli", *arguments])
 
     def set_clock(self, days: float) -> None:
         (self.root / "clock").write_text(str(days * DAY))
@@ -98,7 +104,7 @@ class Host:
         self.fleet.running.callback(process.wait)
         self.fleet.running.callback(process.terminate)
         (self.root / f"{name}.pid").write_text(str(process.pid))
-        until(lambda: listens(port, address) or process.poll() is not None, log)
+        wait_for("the daemon listens or exits", lambda: listens(port, address) or process.poll() is not None, logs=[log])
         assert process.poll() is None, log.read_text()
         return process
 

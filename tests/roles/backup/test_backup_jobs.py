@@ -18,20 +18,14 @@ from holdfast.evidence import history
 
 from tests.support.programs import write_program
 from tests.support.role_modules import load_file
+from tests.support.stubs import Call, Reply, Stub
 
 FILES = Path(__file__).parents[3] / "roles/backup/files"
 COLLECTED = '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z", "line": "1"}'
-STUB = """#!/usr/bin/python3
-import json, pathlib, sys
-place = pathlib.Path(__file__).parent
-name, words = pathlib.Path(sys.argv[0]).name, sys.argv[1:]
-with (place / "calls").open("a") as out:
-    out.write(json.dumps([name, *words]) + "\\n")
-for word, code, text in json.loads((place / "answers").read_text()):
-    if word in words:
-        print(text)
-        sys.exit(code)
-"""
+PATTERNS = {
+    "docker": ["exec backup_db_g1 * holdfast backup *", "exec --interactive backup_db_g1 tee *", "run --rm *"],
+    "restic": [f"* {verb}*" for verb in "backup cat check forget prune restore snapshots stats unlock".split()],
+}
 
 
 def load(name: str) -> ModuleType:
@@ -43,20 +37,19 @@ class Machine:
 
     def __init__(self, place: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.place, self.programs = place, place / "bin"
-        self.programs.mkdir()
-        for name in ("restic", "docker"):
-            write_program(self.programs / name, STUB)
+        for name, patterns in PATTERNS.items():
+            Stub(self.programs / name, dict.fromkeys(patterns, self._reply))
         monkeypatch.setenv("PATH", f"{self.programs}:{os.environ['PATH']}")
         (place / "store/db_g1/sets").mkdir(parents=True)
         self.answer(("collect", 0, COLLECTED))
 
     def answer(self, *answers: tuple[str, int, str]) -> None:
-        (self.programs / "answers").write_text(json.dumps(answers))
-        (self.programs / "calls").write_text("")
+        self.answers = answers
+        self.calls: list[list[str]] = []
 
-    @property
-    def calls(self) -> list[list[str]]:
-        return [json.loads(line) for line in (self.programs / "calls").read_text().splitlines()]
+    def _reply(self, call: Call) -> Reply:
+        self.calls.append([call.program, *call.args])
+        return next((Reply(text, code=code) for word, code, text in self.answers if word in call.args), Reply())
 
     def subcommands(self) -> list[str]:
         """The subcommands called so far, in order."""
@@ -248,7 +241,7 @@ def test_retention_gives_a_deployment_time_to_create_new_repositories(keep, caps
 
 
 def test_a_repository_timeout_is_reported_with_its_cause(keep, machine, monkeypatch, capsys):
-    (machine.programs / "restic").write_text("#!/bin/sh\necho 'dial tcp: no route to host' >&2\nexec sleep 60\n")
+    write_program(machine.programs / "restic", "#!/bin/sh\necho 'dial tcp: no route to host' >&2; exec sleep 60\n")
     monkeypatch.setattr(keep, "ANSWER_SEC", 1)
     assert keep.main(["list"]) == 0
     assert " 1 s: dial tcp: no route to host" in capsys.readouterr().out

@@ -2,12 +2,15 @@
 
 import json
 import subprocess
+from pathlib import Path
 
 import pytest
 
 from tests.support.own_host import OwnHost
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 from tests.support.role_rendering import render
+from tests.support.stubs import Stub
+from tests.support.waiting import wait_for
 
 VARIABLES = {
     "firewall_ssh_port": 22,
@@ -19,42 +22,9 @@ VARIABLES = {
     "ansible_managed": "a test",
 }
 VARIABLES["__firewall_reached_port"] = 22
-#: Sends a DHCPv6-style solicitation and prints the reply.
-CLIENT = """
-import socket
-link = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
-link.bind(("::", 546))
-link.settimeout(60)
-link.sendto(b"SOLICIT", ("ff02::1:2", 547, 0, socket.if_nametoindex("up0")))
-print(link.recv(99).decode(), flush=True)
-"""
-#: Replies from its unicast address like a DHCPv6 server, and sends a multicast listener (MLD) query like a router.
-SERVER = """
-import socket, struct
-link = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
-link.bind(("::", 547))
-index = socket.if_nametoindex("up0")
-link.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, socket.inet_pton(socket.AF_INET6, "ff02::1:2") + struct.pack("@I", index))
-print("listens", flush=True)
-_, client = link.recvfrom(99)
-query = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
-query.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 1)
-query.sendto(struct.pack("!BBHHH16s", 130, 0, 0, 1000, 0, bytes(16)), ("ff02::1", 0, 0, index))
-link.sendto(b"ADVERTISE", client)
-"""
-#: Connects from each source to a closed port, and prints which attempts got through the firewall. The last one must get through.
-REACHED = """
-import json, os, select, socket, sys
-os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])  # keeps the packets in order
-links = []
-for address, port, target in json.loads(sys.argv[1]):
-    links.append(link := socket.socket())
-    link.bind((address, port))
-    link.setblocking(False)
-    link.connect_ex(("192.0.2.1", target))
-select.select([], [link], [], 30)
-print(*("yes" if select.select([], [link], [], 0)[1] else "no" for link in links))
-"""
+CLIENT = Path(__file__).with_name("dhcp_client.py")
+SERVER = Path(__file__).with_name("dhcp_server.py")
+REACHED = Path(__file__).with_name("reached.py")
 
 
 def rules(name: str, **more) -> str:
@@ -68,9 +38,8 @@ def neighbours(tmp_path):
     succeeded(hosts[0].run("ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid)))
     for host in hosts:
         assert host.run("ip", "link", "set", "up0", "up").returncode == 0
-    for host in hosts:
-        while "fe80" not in (output := host.run("ip", "-6", "address", "show", "dev", "up0").stdout) or "tentative" in output:
-            pass
+    usable = ["ip", "-6", "address", "show", "dev", "up0", "-tentative"]
+    wait_for("both have link-local addresses", lambda: all("fe80" in host.run(*usable).stdout for host in hosts))
     yield hosts
     for host in hosts:
         host.close()
@@ -81,9 +50,9 @@ def test_dhcpv6_replies_and_mld_queries_are_accepted(neighbours, isolated):
     host, server = neighbours
     for name in ["rules", *(["isolation"] if isolated else [])]:
         succeeded(host.run("nft", "--file", "-", input=rules(name)))
-    responder = server.start("python3", "-c", SERVER, stderr=subprocess.STDOUT)
+    responder = server.start("python3", SERVER, stderr=subprocess.STDOUT)
     assert responder.stdout.readline() == "listens\n"
-    client = host.run("python3", "-c", CLIENT)
+    client = host.run("python3", CLIENT)
     assert client.stdout == "ADVERTISE\n", client.stderr
     assert responder.wait() == 0
     seen = dict(line.split() for line in host.run("cat", "/proc/net/snmp6").stdout.splitlines())
@@ -111,7 +80,7 @@ def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
         succeeded(machine.run("ip", "address", "add", f"{address}/24", "dev", "up0"))
     succeeded(host.run("nft", "--file", "-", input=rules("isolation", __firewall_cut_peers=[standby, f"{witness}:6379"])))
     attempts = [(standby, 7000, 5001), (witness, 6379, 5001), (standby, 7001, 22), (witness, 7000, 5001), (client, 7000, 5001)]
-    assert succeeded(other.run("python3", "-c", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
+    assert succeeded(other.run("python3", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
 
 
 def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persistent(neighbours):
@@ -120,7 +89,7 @@ def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persist
         succeeded(machine.run("ip", "address", "add", f"192.0.2.{number}/24", "dev", "up0"))
 
     def reached(*ports):
-        return succeeded(other.run("python3", "-c", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))).stdout.split()
+        return succeeded(other.run("python3", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))).stdout.split()
 
     succeeded(host.play("firewall", "isolate", **VARIABLES | {"firewall_isolation_seconds": 600}))
     assert reached(5001, 22) == ["no", "yes"]
@@ -154,7 +123,7 @@ def test_rules_that_would_lock_out_a_recent_client_are_refused(neighbours, recor
     succeeded(host.run("nft", "--file", saved))  # reloading the rules keeps the record
     ports = {f"{port}/tcp": [{"HostPort": port}] for port in (5001, 5002)}
     inspected = json.dumps([{"Name": "/edge", "HostConfig": {"PortBindings": ports}}])
-    write_program(host.place / "docker", f"#!/bin/sh\necho '{inspected}'\n")
+    Stub(host.place / "docker", {"container inspect *": inspected, "ps *": ""})
     succeeded(host.run("mount", "--bind", host.place, "/usr/local/sbin"))
     done = host.play("firewall", "compare", **VARIABLES | {"firewall_openings": [edge | {"from": ["198.51.100.0/24"]}]})
     assert done.returncode == 2 and "192.0.2.2" in done.stdout and "accept_changes=clients" in done.stdout, done.stdout

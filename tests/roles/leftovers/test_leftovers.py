@@ -9,24 +9,9 @@ from pathlib import Path
 import pytest
 
 from tests.support.loaded_ansible import playbook
-from tests.support.programs import write_program
+from tests.support.stubs import Stub
 
-DOCKER = """#!/usr/bin/python3
-import json, pathlib, sys
-place = pathlib.Path(__file__).parent
-config = json.loads((place / "config.json").read_text())
-kind, verb, *names = sys.argv[1:]
-keys = {"container": "Id", "volume": "Name", "image": "Id"}
-if kind == "ps":
-    print("\\n".join(one["Id"] for one in config["container"]))
-elif verb == "ls":
-    print("\\n".join(one[keys[kind]] for one in config[kind]))
-elif verb == "inspect":
-    print(json.dumps([one for one in config[kind] if any(name in [one[keys[kind]], *one.get("RepoDigests", [])] for name in names)]))
-else:
-    with (place / "removed").open("a") as out:
-        out.write(f"{kind} {names[0]}\\n")
-"""
+ID_FIELDS = {"container": "Id", "volume": "Name", "image": "Id"}
 
 
 class Host:
@@ -57,10 +42,23 @@ class Host:
                 for n in (1, 2, 3)
             ],
         }
-        write_program(place / "docker", DOCKER)
+        rules = {
+            "ps --all *": lambda _: self._list("container"),
+            "* ls *": lambda call: self._list(call.args[0]),
+            "* inspect *": lambda call: self._inspect(call.args[0], set(call.after("inspect"))),
+            "volume rm *": "",
+            "image rm *": "",
+        }
+        self.stub = Stub(place / "docker", rules)
+
+    def _list(self, kind: str) -> str:
+        return "\n".join(one[ID_FIELDS[kind]] for one in self.docker[kind])
+
+    def _inspect(self, kind: str, names: set[str]) -> str:
+        found = [one for one in self.docker[kind] if names & {one[ID_FIELDS[kind]], *one.get("RepoDigests", [])}]
+        return json.dumps(found)
 
     def play(self, *remove: str, check: bool = False) -> tuple[int, str]:
-        (self.place / "config.json").write_text(json.dumps(self.docker))
         (self.place / "hosts.yml").write_text("all: {hosts: {here: {ansible_connection: local}, there: {ansible_connection: local}}}\n")
         tasks = "[{ansible.builtin.import_role: {name: leftovers}}]"
         (self.place / "play.yml").write_text(f"[{{hosts: here, gather_facts: false, any_errors_fatal: true, tasks: {tasks}}}]\n")
@@ -83,7 +81,7 @@ class Host:
 
     @property
     def removed(self) -> list[str]:
-        return (self.place / "removed").read_text().splitlines() if (self.place / "removed").exists() else []
+        return [line.replace(" rm ", " ") for line in self.stub.called("* rm *")]
 
 
 @pytest.fixture

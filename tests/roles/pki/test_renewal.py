@@ -18,7 +18,7 @@ from holdfast_ops.pki import signing
 
 from tests.support.authority import Authority, pem
 from tests.support.certificate_hosts import DAY, PASSPHRASE, Fleet
-from tests.support.local_servers import until
+from tests.support.waiting import wait_for
 
 SERVICES = [{"name": name, "owner": 0} for name in ("edge", "redis_node")]
 
@@ -149,9 +149,9 @@ def test_services_that_started_with_expired_certificates_recover(fleet):
     b1.distribute()
     assert a1.renew() == set()
     assert served(node, a1, "redis_node") == a1.certificate("redis_node")
-    until(lambda: "Former worker" in (a1.root / "edge.log").read_text(), a1.root / "edge.log")
+    wait_for("the old worker exits", lambda: "Former worker" in (a1.root / "edge.log").read_text(), logs=[a1.root / "edge.log"])
     assert served(edge, a1) == a1.certificate()
-    assert a1.run("holdfast-certificates-load").stdout == "" and not (a1.root / "commands").exists(), "no service may restart"
+    assert a1.run("holdfast-certificates-load").stdout == "" and not a1.systemctl.calls, "no service may restart"
 
 
 def test_a_certificate_with_a_mismatched_key_is_not_installed_for_any_daemon(fleet):
@@ -164,7 +164,7 @@ def test_a_certificate_with_a_mismatched_key_is_not_installed_for_any_daemon(fle
     shutil.copy(b1.tls / "edge/tls.key", a1.tls / "registry")
     assert a1.renew() == set() and (copies / "tls.crt").read_text() == (b1.tls / "edge/tls.crt").read_text()
     assert (copies / "tls.key").stat().st_mode & 0o777 == 0o400
-    assert (a1.root / "commands").read_text() == "try-restart docker-registry\n"
+    assert a1.systemctl.called() == ["try-restart docker-registry"]
 
 
 def test_a_long_host_name_is_truncated_in_the_common_name(fleet):
@@ -232,7 +232,7 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
     assert a1.renew() == b1.renew() == set()
     edge, node = a1.start_edge(), a1.start_node()
     b1.start_node("--replicaof", "127.0.0.1", str(node))
-    until(lambda: "master_link_status:up" in b1.redis("info", "replication"), b1.root / "db_g1.log")
+    wait_for("the replica is linked", lambda: "master_link_status:up" in b1.redis("info", "replication"), logs=[b1.root / "db_g1.log"])
     seen, failures, over = {edge: set(), node: set()}, [], threading.Event()
 
     def connect(port: int, client: str) -> None:
@@ -248,7 +248,7 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
     try:
         first = a1.certificate()
         expired = lambda: first.not_valid_after_utc < datetime.now(UTC)  # noqa: E731
-        until(lambda: a1.renew() or b1.renew() or (expired() and min(map(len, seen.values())) > 4), seconds=120)
+        wait_for("several renewals pass", lambda: a1.renew() or b1.renew() or (expired() and min(map(len, seen.values())) > 4), seconds=120)
     finally:
         over.set()
         for client in clients:
@@ -256,4 +256,4 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
     assert failures == [] and min(map(len, seen.values())) > 4
     assert "sync_full:1\n" in a1.redis("info", "stats") and "sync_partial_ok:0\n" in a1.redis("info", "stats"), "the replica resynced"
     assert a1.redis("client", "kill", "type", "replica") == "1" and a1.redis("set", "after", "all") == "OK"
-    until(lambda: b1.redis("get", "after") == "all", b1.root / "db_g1.log")
+    wait_for("the write replicates", lambda: b1.redis("get", "after") == "all", logs=[b1.root / "db_g1.log"])

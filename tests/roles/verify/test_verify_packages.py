@@ -7,8 +7,9 @@ from holdfast_ops import checklist
 
 from tests.support.advisories import install_scanner, write_database
 from tests.support.plays import run_play
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 from tests.support.role_modules import load
+from tests.support.stubs import Stub
 
 LISTING = "".join(f"/lib/site-packages/{name}.dist-info\n" for name in ("Flask-3.1.0", "prometheus_client-0.21.0", "holdfast-0.2.0"))
 CANARY = {"pyyaml": "5.2"}
@@ -59,8 +60,8 @@ def test_a_database_from_a_newer_scanner_is_preferred_to_an_outdated_one(scanner
 
 @pytest.mark.long
 def test_a_vulnerable_old_image_is_found_during_a_partial_rollout(scanner, tmp_path):
-    docker = r"""[ $1 = ps ] && printf 'new app_3\nnew app_4\nold app_1\n' || echo "/lib/flask-${2#app_}.dist-info" """
-    write_program(tmp_path / "docker", f"#!/bin/sh\n{docker}\n")
+    rules = {f"exec app_{n} find *": f"/lib/flask-{n}.dist-info" for n in (1, 3, 4)}
+    Stub(tmp_path / "docker", rules | {"ps *": "new app_3\nnew app_4\nold app_1"})
     tasks = [{"import_role": {"name": "verify", "tasks_from": "packages"}}, {"debug": {"var": "__verify_packages.checks"}}]
     play = {"tasks": tasks, "environment": {"PATH": f"{tmp_path}:{os.environ['PATH']}"}}
     variables = {"verify_scanner": scanner, "verify_advisory_directory": write_database(tmp_path, CANARY | {"flask": "2"})}

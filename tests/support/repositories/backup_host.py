@@ -10,22 +10,15 @@ from typing import Any
 
 from tests.support import ROOT
 from tests.support.plays import run_play
-from tests.support.programs import succeeded, write_program
+from tests.support.programs import succeeded
 from tests.support.role_modules import load_file
+from tests.support.stubs import Call, Exec, Stub
 
 PASSWORD = "the password of the repositories, 32 and more"
 
-#: A fake `docker` that reports a successful collect, restore and verify. It saves a drill's input for the test to inspect.
-DOCKER = """#!/bin/sh
-case " $* " in
-*" collect "*) echo '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z"}' ;;
-*" tee "*) shift 3; exec "$@" ;;
-*" --into "*)
-    for word in "$@"; do case "$word" in *:/scratch) cp -a "${word%:/scratch}/store" "$0.drilled" ;; esac; done
-    echo '{"event": "BACKUP_RESTORED", "moment": "2026-05-01T10:14:59Z", "bytes": 5, "seconds": 0.1}' ;;
-*" verify "*) echo '{"event": "BACKUP_VERIFIED", "keys": 3, "same": 3, "younger": 0, "census": "c", "load_sec": [0.1, 0.1, 0.1]}' ;;
-esac
-"""
+COLLECTED = {"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z"}
+RESTORED = COLLECTED | {"event": "BACKUP_RESTORED", "bytes": 5, "seconds": 0.1}
+VERIFIED = {"event": "BACKUP_VERIFIED", "keys": 3, "same": 3, "younger": 0, "census": "c", "load_sec": [0.1, 0.1, 0.1]}
 
 
 def load(name: str, role: str = "backup") -> ModuleType:
@@ -50,9 +43,22 @@ class Host:
         }
         for directory in (self.programs, place / "bin", place / "metrics", place / "store/db_g1/sets", place / "store/db_g1/files"):
             directory.mkdir(parents=True)
-        write_program(place / "bin/docker", DOCKER)
+        rules = {
+            "exec backup_* holdfast backup collect *": json.dumps(COLLECTED),
+            "exec backup_* holdfast backup prune *": "",
+            "exec --interactive backup_* tee *": lambda call: Exec(call.args[3:]),
+            "run * restore * --into *": self._restore,
+            "run * verify *": json.dumps(VERIFIED),
+        }
+        Stub(place / "bin/docker", rules)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "RESTIC_", "AWS_"))}
         self.env |= {"PATH": f"{place}/bin:{ROOT}/.venv/bin:{os.environ['PATH']}", "CACHE_DIRECTORY": f"{place}/cache"}
+
+    def _restore(self, call: Call) -> str:
+        """Save a drill's input for the test to inspect."""
+        [scratch] = [word.removesuffix(":/scratch") for word in call.args if word.endswith(":/scratch")]
+        subprocess.run(["cp", "-a", f"{scratch}/store", self.place / "bin/docker.drilled"])
+        return json.dumps(RESTORED)
 
     def play(self, *task_files: str, check: bool = False, **variables: Any) -> tuple[int, str]:
         """Run these task files of the role, one after the other, on a host `a1`."""
