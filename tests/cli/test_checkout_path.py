@@ -10,14 +10,8 @@ import pytest
 from tests.support import ROOT
 from tests.support.programs import succeeded, write_program
 
-#: The launcher that pip writes when the interpreter's path cannot be used in a shebang.
-PROGRAM = """#!/bin/sh
-'''exec' "{python}" "$0" "$@"
-' '''
-import sys
-from {module} import main
-sys.exit(main())
-"""
+#: The header that pip writes when the interpreter's path cannot be used in a shebang.
+HEADER = """#!/bin/sh\n'''exec' "{python}" "$0" "$@"\n' '''\n"""
 
 
 @pytest.fixture
@@ -32,7 +26,8 @@ def checkout(tmp_path):
     (packages / "same.pth").write_text(sysconfig.get_path("purelib"))
     for name, module in {"ansible-playbook": "ansible.cli.playbook", "ansible-vault": "ansible.cli.vault"}.items():
         program = place / ".venv/bin" / name
-        write_program(program, PROGRAM.format(python=place / ".venv/bin/python3", module=module))
+        header = HEADER.format(python=place / ".venv/bin/python3")
+        write_program(program, f"{header}from {module} import main; raise SystemExit(main())\n")
     return place
 
 

@@ -8,7 +8,6 @@ import re
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -22,6 +21,7 @@ from holdfast_ops.errors import Problem
 from tests.support import ROOT
 from tests.support.lab import regions
 from tests.support.runbook_stage import Stage
+from tests.support.waiting import wait_for
 
 
 def record(runbook="dr_failover", **changed):
@@ -239,24 +239,17 @@ def test_an_unwritable_json_file_is_reported_without_a_traceback(lab, monkeypatc
 def test_ctrl_c_waits_for_the_runbooks_cleanup(tmp_path):
     """Signals the whole process group, as a terminal does."""
     runbook = "import atexit, time; atexit.register(lambda: (time.sleep(1), open('ended', 'w'))); open('begun', 'w'); time.sleep(60)"
-    command = f"""
-import sys
-from pathlib import Path
-sys.path.insert(0, {str(ROOT / "cli")!r})
-from holdfast_cli.progress import Report
-Report("x", 1, Path(".")).stream([sys.executable, "-c", {runbook!r}], print)
-"""
+    command = "import pathlib, sys, holdfast_cli.progress as p; p.Report('x', 1, pathlib.Path()).stream(sys.argv[1:], print)"
     process = subprocess.Popen(
-        [sys.executable, "-c", command],
+        [sys.executable, "-c", command, sys.executable, "-c", runbook],
+        env=os.environ | {"PYTHONPATH": str(ROOT / "cli")},
         cwd=tmp_path,
         start_new_session=True,
         preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # a shell's background jobs ignore SIGINT
         stderr=subprocess.PIPE,
         text=True,
     )
-    end = time.monotonic() + 60
-    while not (tmp_path / "begun").exists() and time.monotonic() < end:
-        time.sleep(0.05)
+    wait_for("the runbook begins", (tmp_path / "begun").exists)
     os.killpg(process.pid, signal.SIGINT)
     output = process.communicate(timeout=60)[1]
     assert "KeyboardInterrupt" in output and (tmp_path / "ended").exists(), output

@@ -132,9 +132,9 @@ def test_the_tagged_commit_and_a_tree_without_git_have_the_plain_version(checkou
 
 
 def test_run_records_contain_the_package_version(deploy):
-    program = "import sys; sys.path.insert(0, sys.argv[1]); import holdfast_evidence, holdfast_ops.version as v; print(v.commit())"
-    given = [sys.executable, "-c", program, deploy.place / "holdfast_deploy/plugins/callback"]
-    output = subprocess.run(given, env=os.environ | {"PYTHONPATH": deploy.place}, capture_output=True, text=True, check=True).stdout.strip()
+    program = "import holdfast_evidence, holdfast_ops.version as v; print(v.commit())"
+    env = os.environ | {"PYTHONPATH": f"{deploy.place}/holdfast_deploy/plugins/callback:{deploy.place}"}
+    output = subprocess.check_output([sys.executable, "-c", program], env=env, text=True).strip()
     assert (deploy.place / f"holdfast_deploy-{output}.dist-info").is_dir()
 
 

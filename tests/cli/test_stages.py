@@ -1,6 +1,7 @@
 """bin/test: selecting and scheduling stages, and reporting their results."""
 
 import re
+import shutil
 import subprocess
 import sys
 
@@ -8,6 +9,8 @@ import pytest
 from holdfast_cli import progress
 from holdfast_cli.dev import affected, programs, proofs, results, tests
 from holdfast_ops import paths
+
+from tests.support import ROOT
 
 
 @pytest.fixture(autouse=True)
@@ -35,9 +38,7 @@ def test_a_failure_line_is_not_repeated():
 
 
 def test_the_slowest_tests_are_listed_including_their_setup_time(tmp_path, monkeypatch, capsys):
-    (tmp_path / "test_slow.py").write_text(
-        "import pytest, time\n@pytest.fixture\ndef ready(): time.sleep(0.2)\ndef test_slow(ready): time.sleep(0.2)\n"
-    )
+    shutil.copy(ROOT / "tests/cli/samples/slow.py", tmp_path / "test_slow.py")
     monkeypatch.setattr(paths, "LOGS", tmp_path)
     monkeypatch.setitem(tests.STAGES, "unit", [[sys.executable, "-m", "pytest", "-q", "--durations=20", str(tmp_path)]])
     assert tests.main(["unit"], "") == 0

@@ -14,12 +14,7 @@ from tests.support import ROOT
 from tests.support.runs import Runs
 
 #: Runs the real ansible-playbook with a fake version number, taken from the first argument.
-FAKED = """
-import sys, ansible.release
-ansible.release.__version__ = sys.argv.pop(1)
-from ansible.cli.playbook import main
-main()
-"""
+FAKED = "import sys, ansible.release as r; r.__version__ = sys.argv.pop(1); import ansible.cli.playbook as p; p.main()"
 PLAY = """
 - hosts: all
   gather_facts: false

@@ -129,6 +129,7 @@ def key_locked_the_old_way(bundle_files: Given, place: Path) -> str:
     return openssl("rsa", "-in", bundle_files.files["key"], "-traditional", "-aes256", "-passout", "pass:secret", "-out", place)
 
 
+ENCRYPTED = (in_pkcs12, key_locked, key_locked_the_old_way)
 OTHER_FORMS = {  # function that writes the file -> (the part requested, text expected in the error)
     in_der: ("certificates", "DER"),
     in_pkcs12: ("certificates", "PKCS#12"),
@@ -149,7 +150,7 @@ def test_the_suggested_conversion_produces_a_usable_file(bundle_files, tmp_path,
     assert expected in fault, fault
     command = fault[fault.index("openssl ") :]
     env = os.environ | {"PASSPHRASE": "secret"}
-    passin = " -passin env:PASSPHRASE" if "secret" in str(save.__code__.co_consts) else ""  # an operator would be prompted
+    passin = " -passin env:PASSPHRASE" if save in ENCRYPTED else ""  # an operator would be prompted
     subprocess.run(["sh", "-ec", command + passin], env=env, capture_output=True, check=True)
     assert lookup(given.with_suffix(".pem"), want="faults", beside=part) == ""
 

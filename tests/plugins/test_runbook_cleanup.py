@@ -2,6 +2,7 @@
 
 import shlex
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -11,17 +12,11 @@ from tests.support.own_host import OwnHost
 from tests.support.programs import write_program
 from tests.support.runs import REASON
 
-#: Asks for a password the way sudo does for Ansible, and runs the command as the same user.
-SUDO = """#!/bin/sh
-while [ "$1" != /bin/sh ]; do [ "$1" = -p ] && prompt=$2; shift; done
-[ -n "$prompt" ] || exit 1
-printf %s "$prompt" >&2; IFS= read -r given
-[ "$given" = " pass {{ word " ] && exec "$@"
-"""
+SUDO = Path(__file__).with_name("prompting_sudo.sh")
 
 
 def test_cleanup_reuses_prompted_vault_and_become_passwords(tmp_path):
-    write_program(tmp_path / "sudo", SUDO)
+    write_program(tmp_path / "sudo", SUDO.read_text())
     runbook = FailingRunbook(tmp_path, ansible_become_exe=f"{tmp_path}/sudo")
     runbook.env |= {"ANSIBLE_STRATEGY": "linear", "ANSIBLE_BECOME_ALLOW_SAME_USER": "true"}
     prompts = {"Vault password:": VAULT_PASSWORD, "BECOME password:": " pass {{ word "}

@@ -18,16 +18,7 @@ from tests.support.init_arguments import ZONES, arguments
 from tests.support.programs import write_program
 from tests.support.runs import Runs
 
-#: holdfast-deploy, taking its runbooks from the test's directory.
-LAUNCHER = f"""#!{sys.executable}
-import sys
-from pathlib import Path
-sys.path.insert(0, {str(ROOT / "cli")!r})
-from holdfast_cli.deploy import main
-main.NAME = __file__
-main._file = lambda folder, name: Path(__file__).parent / folder / (name + ".yml")
-sys.exit(main.main())
-"""
+LAUNCHER = Path(__file__).with_name("deploy_launcher.py")
 SHORT = """
 - name: "2 Preflight: look around"
   hosts: one
@@ -53,9 +44,9 @@ SLOW = """
 class Deploy(Runs):
     def __init__(self, place: Path) -> None:
         super().__init__(place)
-        self.variables = {"XDG_STATE_HOME": str(place), "ANSIBLE_STRATEGY": "linear"}
+        self.variables = {"XDG_STATE_HOME": str(place), "ANSIBLE_STRATEGY": "linear", "PYTHONPATH": str(ROOT / "cli")}
         (place / "runbooks/short.yml").write_text(SHORT)
-        write_program(place / "holdfast-deploy", LAUNCHER)
+        write_program(place / "holdfast-deploy", f"#!{sys.executable}\n{LAUNCHER.read_text()}")
 
     def command(self, *arguments: str, runbook: str = "move", **options: str) -> list[str]:
         return [str(self.place / "holdfast-deploy"), "run", runbook, *super().command(*arguments, **options)[2:]]

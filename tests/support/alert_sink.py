@@ -5,8 +5,9 @@ import email.policy
 import json
 import socketserver
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from tests.support import waiting
 
 
 class Webhook(BaseHTTPRequestHandler):
@@ -50,8 +51,12 @@ class Sink:
 
     def wait_for(self, path, containing, seconds=20, count=1):
         """Wait until `count` messages to `path` contain the text `containing`, and return the last of those."""
-        deadline = time.monotonic() + seconds
-        while len(found := [body for at, body in list(self.received) if at == path and containing in str(body)]) < count:
-            assert time.monotonic() < deadline, f"no message containing {containing} arrived at {path}: {self.received}"
-            time.sleep(0.05)
-        return found[count - 1]
+
+        def found():
+            return [body for at, body in list(self.received) if at == path and containing in str(body)][count - 1 :]
+
+        try:
+            return waiting.wait_for(f"a message containing {containing} arrives at {path}", found, seconds)[0]
+        except AssertionError as error:
+            error.add_note(f"received: {self.received}")
+            raise

@@ -21,18 +21,7 @@ ROLE = ROOT / "roles/monitoring"
 LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 #: Variables that every entry point of role monitoring requires.
 REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
-#: A fake systemctl for Alertmanager. As with Debian's unit, reload sends SIGHUP, and does not restart a daemon that the signal kills.
-SYSTEMCTL = """#!/bin/sh
-cd {place}
-running() {{ [ -e pid ] && grep -qs '^State:.[^Z]' /proc/$(cat pid)/status; }}
-case $1 in
-  is-active) running && echo active || echo inactive;;
-  reload) kill -HUP $(cat pid);;
-  stop|restart)
-    if running; then kill -KILL $(cat pid); while running; do sleep 0.05; done; fi
-    if [ $1 = restart ]; then bin/prometheus-alertmanager $(cat options) >> log 2>&1 < /dev/null & echo $! > pid; fi;;
-esac
-"""
+SYSTEMCTL = Path(__file__).with_name("alertmanager_systemctl.sh")
 
 
 def install(place: Path) -> str:
@@ -46,7 +35,7 @@ def install(place: Path) -> str:
     mounted = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{PACKAGE}/usr/share"]
     for name in ("amtool", "prometheus-alertmanager"):
         write_program(place / "bin" / name, f'#!/bin/sh\nexec {shlex.join(mounted)} {PACKAGE}/usr/bin/{name} "$@"\n')
-    write_program(place / "bin/systemctl", SYSTEMCTL.format(place=place))
+    write_program(place / "bin/systemctl", SYSTEMCTL.read_text())
     write_program(place / "bin/journalctl", f"#!/bin/sh\ncat {place}/log\n")
     return f"{place}/bin:{os.environ['PATH']}"
 

@@ -2,7 +2,6 @@
 
 import base64
 import subprocess
-import time
 from pathlib import Path
 
 import dns.exception
@@ -12,6 +11,7 @@ import dns.query
 from tests.support import ROOT
 from tests.support.local_servers import free_port
 from tests.support.role_modules import load
+from tests.support.waiting import wait_for
 
 MODULE = load("dns_failover", "dns_failover_update")
 MOVER, OTHER = (base64.b64encode(bytes([number]) * 32).decode() for number in (1, 2))
@@ -54,11 +54,7 @@ class Named:
         program = str(ROOT / ".venv/bin/named")
         with (self.place / "log").open("w") as log:
             self.process = subprocess.Popen([program, "-g", "-n", "1", "-c", str(self.place / "named.conf")], stderr=log)
-        for _ in range(100):
-            if self.lookup("www.example", "A", tries=1):
-                return
-            time.sleep(0.1)
-        raise AssertionError((self.place / "log").read_text())
+        wait_for("named answers", lambda: self.lookup("www.example", "A", tries=1), logs=[self.place / "log"])
 
     def __enter__(self) -> "Named":
         self.start()

@@ -14,6 +14,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.missing_programs import UNPACKED, require, unavailable
+from tests.support.waiting import wait_for
 
 #: Ansible runs inside the sandbox, so it connects locally.
 HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
@@ -75,8 +76,9 @@ class OwnHost:
         assert self.run("cp", known, "/run/known").returncode == 0  # copy the key to where the user `backup` can read it
         options = ["-oPort=2222", "-oPidFile=none", "-oStrictModes=no", "-oAuthorizedKeysFile=/run/known"]
         server = self.start(str(shutil.which("sshd", path=PATH)), "-D", "-e", *arguments, *options)
-        while self.run("sh", "-c", "ss -Hltn sport = :2222 | grep -q .").returncode != 0:
-            assert server.poll() is None, server.communicate()
+        listeners = ["ss", "-Hltn", "sport = :2222"]
+        wait_for("sshd listens or exits", lambda: server.poll() is not None or self.run(*listeners).stdout)
+        assert server.poll() is None, server.communicate()
         return server
 
     def play(self, role: str, entry: str, *arguments: str, roles: Path = ROOT / "roles", **given: Any) -> subprocess.CompletedProcess[str]:

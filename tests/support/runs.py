@@ -13,7 +13,7 @@ from pathlib import Path
 
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
-from tests.support.local_servers import until
+from tests.support.waiting import wait_for
 
 OPERATOR = f"anna@{socket.gethostname()}"
 REASON = '{"reason": "a try of the framework"}'
@@ -152,5 +152,5 @@ class Runs:
         path.write_text(json.dumps(held | lock))
 
     def until_it_waits(self, process) -> None:
-        until(lambda: (self.place / "waiting").exists() or process.poll() is not None, "the run did not reach phase 5", seconds=120)
+        wait_for("the run reaches phase 5", lambda: (self.place / "waiting").exists() or process.poll() is not None, seconds=120)
         assert (self.place / "waiting").exists(), process.communicate()[0]

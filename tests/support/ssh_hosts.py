@@ -13,17 +13,7 @@ from tests.support.own_host import PATH, OwnHost
 from tests.support.programs import write_program
 
 ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
-#: A fake sudo that requires a password but does not switch users. Supports -n, -S and the options that Ansible passes.
-SUDO = """#!/bin/sh
-case $1 in
-    -n) exit 1 ;;
-    -S) read -r given; [ "$given" = "right one" ] && exit; echo "sudo: 1 incorrect password attempt" >&2; exit 1 ;;
-esac
-while [ "$1" != -- ]; do [ "$1" = -p ] && prompt=$2; shift; done
-shift
-printf %s "$prompt" > /dev/tty; read -r given < /dev/tty
-[ "$given" = "right one" ] && exec "$@"
-"""
+SUDO = Path(__file__).with_name("fake_sudo.sh")
 
 
 class Servers:
@@ -33,7 +23,7 @@ class Servers:
         self.host, self.home, key = OwnHost(place / "own"), place / "home", place / "key"
         self.home.mkdir()
         (self.host.etc / "own").mkdir()
-        write_program(self.host.etc / "own/sudo", SUDO)
+        write_program(self.host.etc / "own/sudo", SUDO.read_text())
         shutil.copy(shutil.which("sshd", path=PATH), self.host.etc / "own")
         self.known, self.inventory = self.home / "keys/known", self.host.place / "mine"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)

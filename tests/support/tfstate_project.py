@@ -16,8 +16,8 @@ from pathlib import Path
 import requests
 from requests.adapters import HTTPAdapter, Retry
 
-from tests.support.local_servers import until
 from tests.support.programs import succeeded
+from tests.support.waiting import wait_for
 
 NAME = "cp.holdfast.test"
 URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"
@@ -143,7 +143,7 @@ class Project:
 
         with log.open("w") as out, subprocess.Popen(command, stdout=out, stderr=out, start_new_session=True, **self.options) as run:
             try:
-                until(lambda: self.started(release), log, seconds=120)
+                wait_for("the apply starts", lambda: self.started(release), seconds=120, logs=[log])
                 yield finish
             finally:
                 if run.poll() is None:

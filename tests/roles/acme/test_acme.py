@@ -16,9 +16,10 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 from tests.support.authority import Authority, pem
 from tests.support.certificate_hosts import PASSPHRASE, Fleet
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
 from tests.support.programs import succeeded, write_program
 from tests.support.role_rendering import render
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"
@@ -106,7 +107,11 @@ class Setup(Fleet):
         """Run renewal on the edge's host, wait until the edge presents the last ordered certificate, and return that certificate."""
         ordered = x509.load_pem_x509_certificate(self.chain.read_bytes())
         assert self.hosts[2].renew() == set()
-        until(lambda: all(self.served(name) == ordered for name in NAMES), self.hosts[2].root / "edge.log")
+        wait_for(
+            "the edge serves the ordered certificate",
+            lambda: all(self.served(name) == ordered for name in NAMES),
+            logs=[self.hosts[2].root / "edge.log"],
+        )
         return ordered
 
 

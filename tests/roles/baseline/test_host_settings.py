@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
@@ -15,6 +14,7 @@ from tests.support import ROOT
 from tests.support.own_host import PATH, OwnHost
 from tests.support.programs import succeeded
 from tests.support.role_modules import load
+from tests.support.waiting import wait_for
 
 BIND = "import socket, sys; socket.create_server((sys.argv[1], 5001), family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
 
@@ -60,8 +60,7 @@ def keys(host):
     """Start an SSH agent with seven keys, and yield an ssh command that offers them all."""
     socket = host.place / "agent"
     agent = subprocess.Popen(["ssh-agent", "-D", "-a", socket], stdout=subprocess.DEVNULL)
-    while not socket.exists():
-        time.sleep(0.05)
+    wait_for("the agent listens", socket.exists)
     for number in range(7):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", host.place / f"key{number}"], check=True)
         subprocess.run(["ssh-add", "-q", host.place / f"key{number}"], env={"SSH_AUTH_SOCK": str(socket)}, check=True)
@@ -104,9 +103,10 @@ def test_configured_time_servers_replace_debians_pool(host):
         succeeded(host.play("baseline", "time", baseline_ntp_servers=list(servers)))
         service = host.start(program, "-x", "-d", "-u", "root", "-f", "/etc/chrony/chrony.conf")
         try:
-            while (result := host.run("chronyc", "-c", "-N", "sources", "-a")).returncode != 0:
-                assert service.poll() is None, service.communicate()
-            return {line.split(",")[2] for line in result.stdout.splitlines()}
+            command = ["chronyc", "-c", "-N", "sources", "-a"]
+            wait_for("chronyd answers or exits", lambda: service.poll() is not None or host.run(*command).returncode == 0)
+            assert service.poll() is None, service.communicate()
+            return {line.split(",")[2] for line in succeeded(host.run(*command)).stdout.splitlines()}
         finally:
             service.terminate()
             service.wait()

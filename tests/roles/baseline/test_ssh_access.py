@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 import yaml
@@ -15,18 +16,7 @@ from tests.support.role_modules import load
 
 DROP_IN = "ssh/sshd_config.d/10-holdfast.conf"
 CONSOLE_PASSWORD = "root:$6$salt$hash"
-#: A fake systemctl. It restarts sshd and records whether the rollback timer is running; the tests trigger the rollback themselves.
-SYSTEMCTL = """#!/bin/sh
-case "$*" in
-    "restart ssh")
-        if [ -e /run/sshd.pid ]; then kill "$(cat /run/sshd.pid)"; fi
-        while ss -Hltn sport = :2222 | grep -q .; do sleep 0.02; done
-        "$(command -v sshd)" < /dev/null > /dev/null 2>&1
-        until [ -s /run/sshd.pid ]; do sleep 0.02; done ;;
-    restart*.timer) touch /etc/timer-running ;;
-    *disable*.timer) rm /etc/timer-running ;;
-esac
-"""
+SYSTEMCTL = Path(__file__).with_name("systemctl.sh").read_text()
 
 
 class Server(OwnHost):

@@ -6,9 +6,10 @@ from types import SimpleNamespace
 import dns.message
 import dns.query
 
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
 from tests.support.role_modules import load_file
 from tests.support.role_rendering import render
+from tests.support.waiting import wait_for
 
 EAST, WEST = "127.0.0.11", "127.0.0.14"
 WATCH = load_file("roles/dns_failover/files/dns-failover-watch")
@@ -48,7 +49,7 @@ def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outag
     try:
         for east, west, expected in (("UP", "UP", (EAST, 3)), ("DOWN", "UP", (WEST, 3)), ("DOWN", "DOWN", (EAST, 1))):
             report(east, west)
-            until(lambda expected=expected: answers() == [expected], f"east {east}, west {west}", seconds=20)
+            wait_for(f"east {east}, west {west}", lambda expected=expected: answers() == [expected], seconds=20)
     finally:
         server.terminate()
         server.wait()

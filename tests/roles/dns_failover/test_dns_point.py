@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+from pathlib import Path
 
 import pytest
 
@@ -10,20 +11,7 @@ from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 from tests.support.programs import write_program
 
-ASK = """
-import os
-from pathlib import Path
-from ansible.module_utils.basic import AnsibleModule
-
-module = AnsibleModule(argument_spec={"domain": {}, "servers": {"type": "list"}})
-answers = []
-for server in module.params["servers"]:
-    zone = Path(os.environ["FAKED"]) / server / "gdnsd/zones/kv.example"
-    region, epoch = zone.read_text().split('epoch 3 TXT "')[1].split('"')[0].split()
-    address = ["192.0.2.1" if region == "east" else "192.0.2.2"]
-    answers.append({"server": server, "answers": True, "region": region, "epoch": int(epoch), "cp": address, "ap": address, "problem": ""})
-module.exit_json(changed=False, answers=answers)
-"""
+ASK = Path(__file__).with_name("fake_ask.py")
 INVENTORY = {
     "dns_failover_domain": "kv.example",
     "dns_failover_regions": {region: [{"zone": region, "address": f"192.0.2.{n}"}] for n, region in enumerate(("east", "west"), 1)},
@@ -53,7 +41,7 @@ class Servers:
         role = place / "roles/dns_failover"
         shutil.copytree(ROOT / "roles/dns_failover", role)
         (role / "action_plugins/dns_failover_ask.py").unlink()
-        (role / "library/dns_failover_ask.py").write_text(ASK)
+        (role / "library/dns_failover_ask.py").write_text(ASK.read_text())
         module = role / "library/dns_failover_serve.py"
         text = module.read_text().replace('Path("/etc/gdnsd")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "gdnsd"')
         module.write_text(text.replace('Path("/etc/holdfast/dns_failover")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "held"'))

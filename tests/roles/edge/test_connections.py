@@ -17,7 +17,8 @@ import requests
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import VARIABLES, haproxy_config, on_loopback
-from tests.support.local_servers import free_port, listens, until
+from tests.support.local_servers import free_port, listens
+from tests.support.waiting import wait_for
 
 
 class Service(BaseHTTPRequestHandler):
@@ -64,7 +65,7 @@ class Edge:
         for _ in range(500):
             with socket.socket(socket.AF_UNIX) as client:
                 client.connect(str(self.place / "plain.sock"))
-        until(lambda: self.statistic("rate") > 200, self.place / "edge.log", seconds=30)
+        wait_for("the connection rate rises", lambda: self.statistic("rate") > 200, seconds=30, logs=[self.place / "edge.log"])
 
     def uptime(self):
         return int(self.command("show info").partition("Uptime_sec:")[2].split()[0])
@@ -90,7 +91,9 @@ def running_edge(tmp_path_factory):
     command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
-            until(lambda: listens(ports[5002]) and (place / "admin.sock").exists(), place / "edge.log", seconds=30)
+            wait_for(
+                "the edge listens", lambda: listens(ports[5002]) and (place / "admin.sock").exists(), seconds=30, logs=[place / "edge.log"]
+            )
             yield Edge(place, ports, service.release)
         finally:
             process.kill()
@@ -102,7 +105,9 @@ def edge(running_edge):
     running_edge.release.clear()
     for backend in ("cp_zone", "cp_live"):
         running_edge.set_health("up", backend)
-    until(lambda: running_edge.statistic("rate") < 30, running_edge.place / "edge.log", seconds=30)  # earlier tests' connections
+    wait_for(
+        "the connection rate falls", lambda: running_edge.statistic("rate") < 30, seconds=30, logs=[running_edge.place / "edge.log"]
+    )  # earlier tests' connections
     return running_edge
 
 
@@ -199,7 +204,7 @@ def test_a_reconnect_storm_is_damped_but_no_client_stays_with_an_edge_that_canno
     with connection() as old, connection() as new:
         assert not closed_after(200, old)
         opened = edge.uptime()
-        until(lambda: edge.uptime() > opened + 1, edge.place / "edge.log", seconds=30)
+        wait_for("a second passes on the edge", lambda: edge.uptime() > opened + 1, seconds=30, logs=[edge.place / "edge.log"])
         edge.set_health(health)
         new.connect()
         edge.storm()
@@ -284,7 +289,7 @@ def test_a_full_port_blocks_neither_the_other_mode_nor_liveness_and_metrics(edge
         session.trust_env, session.verify = False, edge.ca_file
         for _ in range(limit + 5):
             silent.enter_context(socket.create_connection(("127.0.0.1", edge.port), 30))
-        until(lambda: edge.statistic("scur") >= limit, edge.place / "edge.log", seconds=30)
+        wait_for("the connection limit is reached", lambda: edge.statistic("scur") >= limit, seconds=30, logs=[edge.place / "edge.log"])
         for scheme, port, path in (("https", 5002, "read/200"), ("http", 8404, "alive"), ("http", 8405, "metrics")):
             response = session.get(f"{scheme}://127.0.0.1:{edge.ports[port]}/{path}", timeout=20)
             assert response.status_code == 200

@@ -15,7 +15,9 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
+from tests.support.programs import succeeded
+from tests.support.waiting import wait_for
 
 #: How long HAProxy by default keeps an address after its name stops resolving.
 DNS_HOLD_SECONDS = 30
@@ -79,7 +81,7 @@ class Edge:
             whole = [line for line in self.log.read_text().splitlines(keepends=True) if line.startswith("{") and line.endswith("\n")]
             return [line for line in map(json.loads, whole) if line["method"] == method]
 
-        [found] = until(lines, self.log, seconds=30)
+        [found] = wait_for("the request is logged", lines, seconds=30, logs=[self.log])
         return found
 
     def wait_until_ready(self) -> None:
@@ -88,7 +90,7 @@ class Edge:
             with contextlib.suppress(OSError):
                 return self.get(self.client()).status == 200
 
-        until(ready, self.log, seconds=30)
+        wait_for("the edge is ready", ready, seconds=30, logs=[self.log])
 
 
 @pytest.fixture
@@ -133,7 +135,7 @@ def test_the_edge_serves_without_dockers_dns_and_reports_a_dropped_write_as_outc
 def test_reads_use_keep_alive_again_after_a_container_was_recreated(edge):
     edge, names = edge
     names.gone = True
-    until(lambda: edge.get(edge.client()).status == 503, edge.log, seconds=30)
+    wait_for("the edge answers 503", lambda: edge.get(edge.client()).status == 503, seconds=30, logs=[edge.log])
     names.gone = False
     edge.wait_until_ready()
     client = edge.client()
@@ -146,16 +148,16 @@ def test_metrics_report_ready_instances_and_request_timings(edge):
     """Uses the parser of `holdfast slow`."""
     edge, _ = edge
     program = "import sys; from holdfast.slow.readings import edge; seen, ready = edge(sys.stdin.read()); print(*sorted(ready), *seen)"
-    end = time.monotonic() + 30
-    while True:
+
+    def parsed() -> list[str]:
         metrics = http.client.HTTPConnection("127.0.0.1", edge.metrics_port, timeout=15)
         metrics.request("GET", "/metrics?scope=server")
         text = metrics.getresponse().read()
         done = subprocess.run([sys.executable, "-c", program], input=text, capture_output=True, env={"PYTHONPATH": str(ROOT / "app/src")})
-        output = done.stdout.decode().split()
-        if output == ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]:
-            return
-        assert time.monotonic() < end and done.returncode == 0, done
+        return succeeded(done).stdout.decode().split()
+
+    expected = ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]
+    wait_for(f"the metrics have {expected}", lambda: parsed() == expected, seconds=30)
 
 
 def test_only_public_paths_are_forwarded(edge):

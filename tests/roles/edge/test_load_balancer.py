@@ -14,7 +14,8 @@ import pytest
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.local_servers import free_port, until
+from tests.support.local_servers import free_port
+from tests.support.waiting import wait_for
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
 BALANCER, PEER, CLIENT = "127.0.1.1", "127.0.1.2", "127.0.2.1"
@@ -89,7 +90,12 @@ def stack(place):
             process = running.enter_context(subprocess.Popen([HAPROXY, "-db", "-f", place / f"{name}.cfg"], stdout=log, stderr=log))
             running.callback(process.kill)
         logs = place / "edge.log", place / "balancer.log"
-        until(lambda: re.search("succeeded, reason: Layer7 check passed.* UP", logs[1].read_text()), *logs, seconds=30)
+        wait_for(
+            "the health check passes",
+            lambda: re.search("succeeded, reason: Layer7 check passed.* UP", logs[1].read_text()),
+            seconds=30,
+            logs=logs,
+        )
         yield client_seen
 
 
@@ -126,7 +132,7 @@ def test_the_load_balancer_drops_a_drained_zone_while_its_edge_still_serves(stac
             admin.connect(str(place / "admin.sock"))
             admin.sendall(f"set server cp_zone/app_cp_1 state {state}; set server cp_live/app_cp_1 state {state}\n".encode())
             assert not admin.makefile().read().strip()
-        until(lambda: f"cp/a1 is {expected}" in log.read_text()[start:], log, seconds=30)
+        wait_for("the balancer sees the change", lambda: f"cp/a1 is {expected}" in log.read_text()[start:], seconds=30, logs=[log])
 
     set_instances("maint", "DOWN")
     try:

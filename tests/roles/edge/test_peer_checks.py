@@ -8,7 +8,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
-from tests.support.local_servers import certificate, create_ca, free_port, listens, until
+from tests.support.local_servers import certificate, create_ca, free_port, listens
+from tests.support.waiting import wait_for
 
 
 class Peer(BaseHTTPRequestHandler):
@@ -44,9 +45,9 @@ def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None
 
     with peer, subprocess.Popen([HAPROXY, "-db", "-f", tmp_path / "haproxy.cfg"]) as edge:
         try:
-            until(lambda: listens(ports[5001]))
+            wait_for("the edge listens", lambda: listens(ports[5001]))
             for peer.health in (200, 503, 200):
-                until(lambda: read() == peer.health)
+                wait_for("the edge follows its peer's health", lambda: read() == peer.health)
         finally:
             edge.kill()
             peer.shutdown()

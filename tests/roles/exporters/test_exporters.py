@@ -14,9 +14,10 @@ import pytest
 import yaml
 
 from tests.support import ROOT
-from tests.support.local_servers import Page, certificate, create_ca, free_port, http_server, listens, until
+from tests.support.local_servers import Page, certificate, create_ca, free_port, http_server, listens
 from tests.support.plays import run_play
 from tests.support.redis_tasks import node
+from tests.support.waiting import wait_for
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/exporters"
@@ -115,7 +116,7 @@ class Host:
             self.processes.append(subprocess.Popen([*map(str, command)], stdout=log, stderr=log))
 
     def wait_for(self, port: int) -> None:
-        until(lambda: listens(port), *self.place.glob("*.log"))
+        wait_for("the exporter listens", lambda: listens(port), logs=self.place.glob("*.log"))
 
     def scrape(self, port: str, path: str, client: str = MONITOR, method: str = "GET") -> tuple[int, str]:
         """Return (status, body), or (0, '') if the connection is rejected."""

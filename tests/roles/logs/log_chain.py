@@ -1,6 +1,5 @@
 """The processes that record, ship and collect a host's log."""
 
-import functools
 import gzip
 import json
 import os
@@ -13,22 +12,14 @@ from pathlib import Path
 from typing import Any
 
 from tests.support import ROOT
-from tests.support.local_servers import certificate, create_ca, free_port, until
+from tests.support.local_servers import certificate, create_ca, free_port
 from tests.support.plays import run_play
+from tests.support.waiting import wait_for
 
 ROLE = ROOT / "roles/logs"
 DEBIAN = ROOT / ".venv/debian/rsyslog-openssl"
 WITHIN_SEC = 30
-#: Injected into the programs to record how much of each file has been fsynced.
-RECORD_SYNCS = """import os
-def fsync(descriptor, real=os.fsync):
-    size = os.fstat(descriptor).st_size
-    real(descriptor)
-    with open("{place}/synced", "a") as record:
-        print(os.readlink(f"/proc/self/fd/{{descriptor}}"), size, file=record)
-os.fsync = fsync
-"""
-wait_for = functools.partial(until, seconds=WITHIN_SEC)
+RECORD_SYNCS = Path(__file__).with_name("record_syncs.py")
 
 
 class Processes:
@@ -60,6 +51,7 @@ class Chain:
         for name in ("monitoring.a1", "monitoring.ops1", "registry.ops1", "registry.a1"):
             certificate(place, name)
         shutil.copy(ROLE.parent / "_common/module_utils/holdfast_textfile.py", place)
+        shutil.copy(RECORD_SYNCS, place)
         for name in ("send", "collect"):
             text = (ROLE / f"files/holdfast-logs-{name}").read_text()
             for original, replacement in {
@@ -67,7 +59,7 @@ class Chain:
                 "/var/log/holdfast": place / "log",
                 "/var/lib/holdfast/logs": place / "state",
                 "/var/lib/prometheus/node-exporter": place,
-                "import os\n": RECORD_SYNCS.format(place=place),
+                "import os\n": "import os, record_syncs\n",
                 "RETRY_SEC, TIMEOUT_SEC = 1, 5,": "RETRY_SEC, TIMEOUT_SEC = 0.1, 0.1,",
             }.items():
                 text = text.replace(original, str(replacement))
@@ -115,15 +107,16 @@ class Chain:
     def wait_until_recorded(self) -> None:
         checkpoint = self.place / "state/sent.json"
         wait_for(
+            "the position is recorded",
             lambda: checkpoint.exists() and json.loads(checkpoint.read_text())[1] == self.log.stat().st_size,
-            "the position was not recorded",
+            WITHIN_SEC,
         )
 
     def collected(self) -> list[dict[str, Any]]:
         return [json.loads(line) for day in sorted(self.place.glob("log/hosts/a1/*.jsonl")) for line in day.read_text().splitlines()]
 
     def wait_for_all(self) -> Counter[int]:
-        wait_for(lambda: len({line["number"] for line in self.collected()}) == self.written, "lines are missing")
+        wait_for("all lines are collected", lambda: len({line["number"] for line in self.collected()}) == self.written, WITHIN_SEC)
         return Counter(line["number"] for line in self.collected())
 
 
@@ -162,7 +155,7 @@ class Recorder:
         self.processes.start("rsyslogd", *rsyslogd(self.place / "rsyslog.conf"))
 
     def journal(self, program: str, message: str, priority: int = 86) -> None:
-        wait_for((self.place / "socket").exists, "rsyslogd does not start")
+        wait_for("rsyslogd listens", (self.place / "socket").exists, WITHIN_SEC)
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
             link.sendto(f"<{priority}>{program}[1]: {message}".encode(), str(self.place / "socket"))
 

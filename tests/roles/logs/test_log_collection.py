@@ -8,13 +8,14 @@ import time
 
 import pytest
 
-from tests.roles.logs.log_chain import Recorder, wait_for
+from tests.roles.logs.log_chain import WITHIN_SEC, Recorder
+from tests.support.waiting import wait_for
 
 
 def test_nothing_is_lost_before_the_collector_has_ever_answered(chain):
     chain.write(100)
     chain.send()
-    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), "the sender did not report the outage")
+    wait_for("the outage is reported", lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), WITHIN_SEC)
     chain.processes.end("send", signal.SIGKILL)
     chain.rotate(1)
     chain.write(10)
@@ -31,7 +32,7 @@ def test_nothing_is_lost_during_a_collector_outage(chain):
     chain.wait_until_recorded()
     chain.processes.end("collect", signal.SIGKILL)
     chain.write(5000)
-    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), "the sender did not report the outage")
+    wait_for("the outage is reported", lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), WITHIN_SEC)
     chain.processes.end("send", signal.SIGKILL)
     outages = chain.processes.output("send").count("COLLECTOR_AWAY")
     for number in (1, 2, 3):
@@ -39,11 +40,11 @@ def test_nothing_is_lost_during_a_collector_outage(chain):
         chain.write(1000)
     chain.send()
     chain.write(10)
-    wait_for(lambda: chain.processes.output("send").count("COLLECTOR_AWAY") > outages, "the sender did not report the outage")
+    wait_for("the outage is reported", lambda: chain.processes.output("send").count("COLLECTOR_AWAY") > outages, WITHIN_SEC)
     assert len(chain.collected()) == 100, "precondition: no collector may run during the outage"
     chain.collect()
     assert set(chain.wait_for_all().values()) == {1}
-    wait_for(lambda: "COLLECTOR_BACK" in chain.processes.output("send"), "the sender did not report the recovery")
+    wait_for("the recovery is reported", lambda: "COLLECTOR_BACK" in chain.processes.output("send"), WITHIN_SEC)
 
 
 def test_a_power_cut_loses_no_line_that_was_acknowledged(chain):
@@ -141,7 +142,7 @@ def test_another_certificate_of_the_same_ca_is_refused(chain, sender, collector,
     chain.write(3)
     chain.collect(collector)
     chain.send(sender)
-    wait_for(lambda: expected in chain.processes.output("send"), "no rejection was logged")
+    wait_for("the rejection is logged", lambda: expected in chain.processes.output("send"), WITHIN_SEC)
     assert not chain.collected()
     for name, certificate_name in (("send", sender), ("collect", collector)):
         if certificate_name.startswith("registry"):
@@ -154,7 +155,7 @@ def test_lines_of_a_host_that_is_not_in_the_inventory_are_refused(chain):
     chain.write(1)
     chain.collect(hosts=("b1",))
     chain.send()
-    wait_for(lambda: "no lines are taken from monitoring.a1" in chain.processes.output("send"), "no rejection was logged")
+    wait_for("the rejection is logged", lambda: "no lines are taken from monitoring.a1" in chain.processes.output("send"), WITHIN_SEC)
     assert not chain.collected()
 
 
@@ -167,15 +168,15 @@ def test_the_collector_exports_last_line_times_and_expires_old_logs(chain):
     heard = young.stat().st_mtime
     chain.collect()
     metric = chain.place / "holdfast_logs.prom"
-    wait_for(metric.exists, "no metric")
+    wait_for("the metric is written", metric.exists, WITHIN_SEC)
     assert f'holdfast_logs_last_line_timestamp_seconds{{host="a1"}} {heard:.0f}\n' in metric.read_text()
     assert 'holdfast_logs_last_line_timestamp_seconds{host="b1"} 0\n' in metric.read_text(), (
         "a host that never sent a line must still have a series"
     )
     packed = young.with_suffix(".jsonl.gz")
-    wait_for(lambda: packed.exists() and not young.exists(), "a day that is over was not compressed")
+    wait_for("the past day is compressed", lambda: packed.exists() and not young.exists(), WITHIN_SEC)
     assert gzip.decompress(packed.read_bytes()) == b"{}\n"
-    wait_for(lambda: not old.exists(), "an old day was kept")
+    wait_for("the old day is removed", lambda: not old.exists(), WITHIN_SEC)
 
 
 @pytest.mark.parametrize("address", ["192.0.2.7", "2001:db8::7"])
@@ -210,7 +211,7 @@ def test_writes_and_breaker_changes_are_audited_but_reads_are_not(recorder):
         recorder.log("AUTHORIZATION_FAILURE", actor=text)
         wanted += ["CP_COMMIT", "AUTHORIZATION_FAILURE"]
     recorder.log("BREAKER_FORCED")
-    wait_for(lambda: "BREAKER_FORCED" in recorder.events(), "the event was not logged")
+    wait_for("the event is logged", lambda: "BREAKER_FORCED" in recorder.events(), WITHIN_SEC)
     assert recorder.events() == [*wanted, "BREAKER_FORCED"]
 
 
@@ -231,17 +232,17 @@ def test_command_text_and_user_names_cannot_spoof_the_event_type(recorder):
     recorder.start()
     for program, message, _ in cases:
         recorder.journal(program, message)
-    wait_for(lambda: len(recorder.events()) >= len(cases), "the event was not logged")
+    wait_for("all events are logged", lambda: len(recorder.events()) >= len(cases), WITHIN_SEC)
     assert recorder.events() == [event for *_, event in cases]
 
 
 def test_a_log_rotated_while_rsyslog_was_stopped_is_still_read(recorder):
     recorder.start()
     recorder.log("CP_COMMIT")
-    wait_for(recorder.events, "the event was not logged")
+    wait_for("the event is logged", recorder.events, WITHIN_SEC)
     recorder.processes.end("rsyslogd")
     recorder.log("CP_ABORTED")
     recorder.docker.rename(f"{recorder.docker}.1")
     recorder.log("AP_COMMIT")
     recorder.start()
-    wait_for(lambda: {"CP_ABORTED", "AP_COMMIT"} <= set(recorder.events()), "the rotated file was not read")
+    wait_for("the rotated file is read", lambda: {"CP_ABORTED", "AP_COMMIT"} <= set(recorder.events()), WITHIN_SEC)

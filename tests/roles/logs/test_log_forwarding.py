@@ -7,10 +7,11 @@ import pytest
 from holdfast_cli.dev.programs import prepare_syslog_ng
 from holdfast_cli.progress import Report
 
-from tests.roles.logs.log_chain import Recorder, rsyslogd, wait_for
+from tests.roles.logs.log_chain import WITHIN_SEC, Recorder, rsyslogd
 from tests.support.local_servers import listens
 from tests.support.plays import run_play
 from tests.support.role_modules import load_file
+from tests.support.waiting import wait_for
 
 RECEIVER = r"""
 global(defaultNetstreamDriverCAFile="{tls}/ca.pem" defaultNetstreamDriverCertFile="{tls}/tls.crt"
@@ -44,7 +45,7 @@ class Forwarding:
         config = RECEIVER.format(place=self.place, tls=self.place / "registry.ops1", port=self.host.port, authentication=authentication)
         (self.place / "receiver.conf").write_text(config)
         self.processes.start("receiver", *rsyslogd(self.place / "receiver.conf"))
-        wait_for(lambda: listens(self.host.port), self.place / "receiver.log")
+        wait_for("the receiver listens", lambda: listens(self.host.port), WITHIN_SEC, logs=[self.place / "receiver.log"])
 
     def start_syslog_ng(self, source: str, limit: int) -> None:
         place, port = self.place, self.host.port
@@ -53,16 +54,26 @@ class Forwarding:
         (place / "cfgfile").write_text(config)
         files = [f"--{name}={place / name}" for name in ("cfgfile", "persist-file", "pidfile", "control")]
         self.processes.start("receiver", *command, "--foreground", "--stderr", "--no-caps", *files)
-        wait_for(lambda: listens(port), place / "receiver.log")
+        wait_for("the receiver listens", lambda: listens(port), WITHIN_SEC, logs=[place / "receiver.log"])
 
     def received(self) -> list[dict]:
         return [json.loads(line) for line in (self.place / "received").read_text().split("\n")[:-1]]
 
     def wait_for_all(self) -> None:
-        wait_for(lambda: len({line["number"] for line in self.received()}) == self.host.written, self.place / "forward.log")
+        wait_for(
+            "all lines arrive",
+            lambda: len({line["number"] for line in self.received()}) == self.host.written,
+            WITHIN_SEC,
+            logs=[self.place / "forward.log"],
+        )
 
     def wait_for_failure(self) -> None:
-        wait_for(lambda: "FORWARDING_FAILED" in self.processes.output("forward"), self.place / "forward.log")
+        wait_for(
+            "the failure is logged",
+            lambda: "FORWARDING_FAILED" in self.processes.output("forward"),
+            WITHIN_SEC,
+            logs=[self.place / "forward.log"],
+        )
 
     def metric(self) -> int:
         return int((self.place / "holdfast_logs_forward.prom").read_text().split()[-1])
@@ -85,9 +96,18 @@ def test_audit_and_operational_logs_are_buffered_until_the_receiver_starts(forwa
     recorder.log("CP_COMMIT")
     recorder.journal("kernel", "holdfast-drop: SRC=2001:db8::7 LEN=60", priority=4)
     recorder.journal("sshd", "Accepted publickey for ada from 192.0.2.7 port 1")
-    wait_for(lambda: sorted(recorder.events()) == ["CP_COMMIT", "SSH_ACCEPTED"], forwarding.place / "rsyslogd.log")
+    wait_for(
+        "both events are recorded",
+        lambda: sorted(recorder.events()) == ["CP_COMMIT", "SSH_ACCEPTED"],
+        WITHIN_SEC,
+        logs=[forwarding.place / "rsyslogd.log"],
+    )
     forwarding.start_receiver()
-    wait_for(lambda: {line["source"] for line in forwarding.received()} >= {"service", "sshd", "kernel", "container"})
+    wait_for(
+        "every source arrives",
+        lambda: {line["source"] for line in forwarding.received()} >= {"service", "sshd", "kernel", "container"},
+        WITHIN_SEC,
+    )
     lines = forwarding.received()
     assert [line["message"] for line in lines if line.get("container") == "c1"] == messages
     assert "192.0.2.7" not in str(lines) and "2001:db8" not in str(lines)
@@ -98,7 +118,7 @@ def test_an_outage_with_rotations_and_a_restart_loses_nothing(forwarding):
     forwarding.host.write(10)
     forwarding.start()
     forwarding.wait_for_all()
-    wait_for(forwarding.metric)
+    wait_for("the metric is set", forwarding.metric, WITHIN_SEC)
     forwarding.processes.end("receiver", signal.SIGKILL)
     for number in (1, 2):
         forwarding.host.write(1000, message="x" * 300)

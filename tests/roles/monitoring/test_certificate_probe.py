@@ -10,9 +10,10 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
-from tests.support.local_servers import free_port, listens, until
+from tests.support.local_servers import free_port, listens
 from tests.support.monitoring_files import DEBIAN, render_config
 from tests.support.role_rendering import render
+from tests.support.waiting import wait_for
 
 
 def write_certificate(path: Path, name: str, days: int) -> float:
@@ -46,7 +47,7 @@ def test_an_operator_supplied_certificate_is_probed_even_after_it_has_expired(tm
             [blackbox, f"--config.file={tmp_path}/blackbox.yml", f"--web.listen-address=127.0.0.1:{exporter}"],
         ):
             running.callback(running.enter_context(subprocess.Popen(command, stdout=log, stderr=log)).kill)
-        until(lambda: listens(edge) and listens(exporter), tmp_path / "log")
+        wait_for("the edge and the exporter listen", lambda: listens(edge) and listens(exporter), logs=[tmp_path / "log"])
         query = {name.removeprefix("__param_"): value for name, value in given["lab-a1"].items() if name.startswith("__param_")}
         metrics = requests.get(f"http://127.0.0.1:{exporter}/probe", query | {"target": f"127.0.0.1:{edge}"}, timeout=30).text
     assert [float(value) for value in re.findall(r"^probe_ssl_earliest_cert_expiry (.*)", metrics, re.M)] == [expiry], metrics

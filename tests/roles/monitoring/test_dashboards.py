@@ -13,8 +13,10 @@ import requests
 import yaml
 
 from tests.support import ROOT
-from tests.support.local_servers import free_port, until
-from tests.support.plays import play
+from tests.support.local_servers import free_port
+from tests.support.plays import entry_point, play
+from tests.support.role_modules import copy_role
+from tests.support.waiting import wait_for
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/monitoring"
@@ -61,11 +63,13 @@ def files(tmp_path_factory) -> Path:
 def monitor(tmp_path_factory, files) -> Iterator[str]:
     """The address of a Prometheus with the pages of the lab's first monitor, and one page that is broken."""
     place = tmp_path_factory.mktemp("monitor")
-    [written] = [task for task in yaml.safe_load((ROLE / "tasks/pages.yml").read_text()) if "loop" in task]
-    template = {"src": f"{ROLE}/templates/{written['ansible.builtin.template']['src']}", "dest": f"{place}/{{{{ item.name }}}}.html"}
-    tasks = [{"ansible.builtin.include_vars": f"{ROLE}/vars/main.yml"}, {"ansible.builtin.template": template, "loop": written["loop"]}]
+    copy_role(place, "monitoring")
+    (place / "docs").symlink_to(ROOT / "docs")
+    (place / "etc/holdfast/monitoring").mkdir(parents=True)
+    (place / "etc/holdfast/monitoring/consoles").symlink_to(place)
+    tasks = [entry_point("monitoring", "pages")]
     what = {"hosts": "lab-ops1", "gather_facts": False, "connection": "local", "tasks": tasks}
-    play(place, what, ROOT / "inventories/lab", role_path=str(ROLE), monitoring_receivers=[], monitoring_upkeep_days=14)
+    play(place, what, ROOT / "inventories/lab", monitoring_receivers=[], monitoring_upkeep_days=14)
     (place / "broken.html").write_text('{{ query "sum(" }}')
     (place / "prometheus.yml").write_text(f"rule_files: [{files}/prometheus/rules.yml, {files}/prometheus/settings.yml]\n")
     address = f"127.0.0.1:{free_port()}"
@@ -74,7 +78,7 @@ def monitor(tmp_path_factory, files) -> Iterator[str]:
     command = [DEBIAN / "prometheus/usr/bin/prometheus", *(f"--{name}={value}" for name, value in options.items())]
     with (place / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
-            until(lambda: get(f"http://{address}/-/ready") == 200, place / "log")
+            wait_for("Prometheus is ready", lambda: get(f"http://{address}/-/ready") == 200, logs=[place / "log"])
             yield f"http://{address}"
         finally:
             process.kill()

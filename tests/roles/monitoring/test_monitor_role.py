@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -17,38 +18,10 @@ from tests.support.programs import succeeded, write_program
 
 pytestmark = pytest.mark.long
 SECRET = "T0-s3cr3t-b9"
-SYSTEMCTL = """#!/bin/bash
-cd /run; verb=$1 unit=$2
-running() { [ -e $unit.pid ] && grep -qs '^State:.[^Z]' /proc/$(cat $unit.pid)/status; }
-stop() { if running; then kill -KILL $(cat $unit.pid); while running; do sleep 0.05; done; fi; }
-start() {
-  . /etc/default/$unit
-  case $unit in prometheus) ARGS+=" --storage.tsdb.path=/run/tsdb";; *alertmanager) ARGS+=" --storage.path=/run/alertmanager";; esac
-  $unit $ARGS >> $unit.log 2>&1 < /dev/null & echo $! > $unit.pid
-}
-case $verb in
-  show) echo LoadState=loaded; running && echo ActiveState=active || echo ActiveState=inactive;;
-  is-enabled) echo enabled;;
-  is-active) running && echo active || echo inactive;;
-  reload) echo "$*" >> calls; kill -HUP $(cat $unit.pid);;
-  start|restart) echo "$*" >> calls; stop; start;;
-  stop) stop;;
-esac
-"""
-#: A fake htpasswd that always writes HASH, the bcrypt hash of PASSWORD.
-HTPASSWD = """#!/bin/sh
-case $4 in *:*) echo "htpasswd: username contains illegal character ':'" >&2; exit 6;; esac
-if [ $1 = -v ]; then grep -q "^$4:" $3; else echo "$4:"'HASH' >> $3; fi
-"""
+SYSTEMCTL = Path(__file__).with_name("systemctl.sh")
+HTPASSWD = Path(__file__).with_name("htpasswd.sh")
 PASSWORD = "p" * 16
-HASH = "$2b$04$bvjXOIC9GomfGb.nXGjCFe4hS2Lm047ZpU2uZpwFqml5S7O9jSkzq"
-CERTIFICATES = """
-mkdir -p /etc/holdfast/exporters; cd /etc/holdfast/exporters
-new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -noenc -days 2'
-$new -subj /CN=ca -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca.pem
-$new -subj /CN=m1 -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -CA ca.pem -CAkey ca.key \
-  -keyout tls.key -out tls.crt
-"""
+CERTIFICATES = Path(__file__).with_name("certificates.sh")
 SINK = "from tests.support.alert_sink import Sink; import sys; print(Sink().url, flush=True); sys.stdin.read()"
 UNITS = ("prometheus-blackbox-exporter", "prometheus-alertmanager", "prometheus")
 PLAY = """
@@ -66,13 +39,13 @@ class Host(OwnHost):
             users.write("prometheus:x:0:0::/run:/bin/false\n")
         (self.etc / "prometheus").mkdir(exist_ok=True)
         (place / "bin").mkdir()
-        write_program(place / "bin/systemctl", SYSTEMCTL)
+        write_program(place / "bin/systemctl", SYSTEMCTL.read_text())
         write_program(place / "bin/journalctl", "#!/bin/sh\ncat /run/$2.log\n")
         write_program(place / "bin/dpkg-query", "#!/bin/sh\necho installed installed installed installed installed\n")
-        write_program(place / "bin/htpasswd", HTPASSWD.replace("HASH", HASH))
+        write_program(place / "bin/htpasswd", HTPASSWD.read_text())
         shares = ":".join([*(f"{ROOT}/.venv/debian/{unit}/usr/share" for unit in UNITS[1:]), "/usr/share"])
-        for command in (f"mount -t overlay overlay -o lowerdir={shares} /usr/share", CERTIFICATES):
-            succeeded(self.run("sh", "-ec", command))
+        succeeded(self.run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={shares}", "/usr/share"))
+        succeeded(self.run(CERTIFICATES, "/etc/holdfast/exporters"))
         (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
         (place / "role.yml").write_text(PLAY)
         self.sink = self.start(sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": str(ROOT), "PATH": PATH})

@@ -11,8 +11,9 @@ import pytest
 import yaml
 
 from tests.support import ROOT
-from tests.support.local_servers import free_port, http_server, until
+from tests.support.local_servers import free_port, http_server
 from tests.support.role_modules import load
+from tests.support.waiting import wait_for
 
 alerts = load("monitoring", "monitoring_alerts")
 checks = load("monitoring", "monitoring_looks")
@@ -76,7 +77,7 @@ def running(package, place, options, is_ready):
     with_share = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', DEBIAN / package / "usr/share"]
     with (place / "log").open("w") as log:
         process = subprocess.Popen([*with_share, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log)
-    until(lambda: is_ready() or process.poll() is not None, place / "log")
+    wait_for("the daemon is ready or exits", lambda: is_ready() or process.poll() is not None, logs=[place / "log"])
     assert process.poll() is None, (place / "log").read_text()[-2000:]
     yield
     process.terminate()
@@ -103,7 +104,7 @@ def test_hosts_with_late_or_missing_logs_are_reported(monitor):
 
 
 def test_clock_skew_is_reported(monitor):
-    [wrong] = until(lambda: checks.clocks(monitor)[0], "no clock is reported", seconds=30)
+    [wrong] = wait_for("a clock is reported", lambda: checks.clocks(monitor)[0], seconds=30)
     assert wrong.startswith("the clock of ill is 3600 s off"), wrong
 
 
@@ -121,7 +122,7 @@ def test_rule_evaluation_passes_and_missing_receivers_are_reported(monitor, tmp_
 
 def test_failed_notifications_are_reported(monitor):
     METRICS["/well"] = METRICS["/well"].replace('"webhook"} 0', '"webhook"} 7')
-    wrong = until(lambda: checks.delivers(monitor, True)[0], "no delivery problem is reported", seconds=30)
+    wrong = wait_for("a delivery problem is reported", lambda: checks.delivers(monitor, True)[0], seconds=30)
     assert "(webhook)" in wrong[0] and " well " in wrong[0], wrong
 
 
@@ -162,13 +163,12 @@ def responds(client) -> bool:
 def silenced(alertmanager, **labels: str) -> bool:
     """Send an alert with these labels, and return whether it is suppressed."""
     alertmanager.page("/api/v2/alerts", "POST", [{"labels": labels}])
-    end = time.monotonic() + 10
-    while time.monotonic() < end:
-        for alert in alertmanager.json("/api/v2/alerts"):
-            if alert["labels"] == labels and alert["status"]["state"] != "unprocessed":
-                return alert["status"]["state"] == "suppressed"
-        time.sleep(0.1)
-    raise AssertionError(labels)
+
+    def states() -> set[str]:
+        found = [alert for alert in alertmanager.json("/api/v2/alerts") if alert["labels"] == labels]
+        return {alert["status"]["state"] for alert in found} - {"unprocessed"}
+
+    return wait_for(f"the alert {labels} is processed", states) == {"suppressed"}
 
 
 def test_a_silence_covers_its_region_but_not_the_heartbeat(alertmanager):
@@ -212,9 +212,9 @@ def test_a_silence_is_renewed_until_the_drill_dies_or_hangs(alertmanager, tmp_pa
         os.utime(heartbeat, None if ending == "hangs" else (0, 0))
         return not alerts.silences_of(alertmanager, "north")
 
-    until(renewed_twice, "the silence was not renewed")
+    wait_for("the silence is renewed twice", renewed_twice)
     assert alerts.silences_of(alertmanager, "north") == [silence]
-    until(expired, "the silence did not expire")
+    wait_for("the silence expires", expired)
 
 
 def test_fired_alerts_are_found_while_one_monitor_is_down(monitor, monkeypatch):

@@ -5,20 +5,15 @@ import socket
 import subprocess
 import sys
 import threading
+from pathlib import Path
 
 import pytest
 
-from tests.support import ROOT
 from tests.support.own_host import OwnHost
 from tests.support.role_modules import load
 
 MODULE = load("network", "network_reach")
-PROBE = f"""
-import json, sys
-sys.path[:0] = [{str(ROOT / "roles/network/library")!r}]
-import network_reach
-print(json.dumps([network_reach.answers("127.0.0.1", port, sys.argv[1:], seconds_through_others=60) for port in (2222, 2223, 22)]))
-"""
+PROBE = Path(__file__).with_name("probe_ports.py")
 
 
 @pytest.mark.parametrize("banner", [b"SSH-2.0-x\r\n", b"Not allowed at this time\r\n", b"Exceeded MaxStartups\r\n"])
@@ -52,9 +47,9 @@ def test_a_probe_through_a_jump_host_reports_the_targets_reachability(tmp_path):
             ["-F", configuration, "-J", "jump"],
             ["-F", configuration, f"-oProxyCommand=ssh -F {configuration} -W %h:%p jump"],
         ):
-            done = host.run(sys.executable, "-c", PROBE, *arguments)
+            done = host.run(sys.executable, PROBE, *arguments)
             assert done.returncode == 0 and json.loads(done.stdout) == [True, False, False], done
-        direct = host.run(sys.executable, "-c", PROBE, "-F", configuration)
+        direct = host.run(sys.executable, PROBE, "-F", configuration)
         assert json.loads(direct.stdout) == [True, False, False], direct
     finally:
         server.terminate()

@@ -2,20 +2,14 @@
 
 import json
 import sys
+from pathlib import Path
 
 import pytest
 
-from tests.support import ROOT
 from tests.support.own_host import OwnHost
+from tests.support.waiting import wait_for
 
-CHECK = f"""
-import json, sys
-sys.path[:0] = [{str(ROOT / "roles/verify/library")!r}]
-from verify_host import Host
-host = Host.__new__(Host)
-host.keeps_time = True
-print(json.dumps(host.time_kept()))
-"""
+CHECK = Path(__file__).with_name("check_clock.py")
 
 
 @pytest.fixture
@@ -37,10 +31,10 @@ def chrony(tmp_path):
 def test_the_check_fails_until_chrony_is_synchronized(chrony):
     host, start = chrony
     start("client", "server 127.0.0.2 port 1123 iburst", "pidfile /run/client.pid")
-    while (tracking := host.run("chronyc", "-n", "tracking")).returncode != 0:
-        pass
+    wait_for("chronyd answers", lambda: host.run("chronyc", "-n", "tracking").returncode == 0)
+    tracking = host.run("chronyc", "-n", "tracking")
     assert "System time     : 0.000000000 seconds" in tracking.stdout
-    passed, output = json.loads(host.run(sys.executable, "-c", CHECK).stdout)
+    passed, output = json.loads(host.run(sys.executable, CHECK).stdout)
     assert not passed and "chronyc sources" in output, output
 
     start(
@@ -56,5 +50,5 @@ def test_the_check_fails_until_chrony_is_synchronized(chrony):
     host.run("chronyc", "burst", "4/4")
     synchronised = host.run("chronyc", "waitsync", "600", "0", "0", "0.1")
     assert synchronised.returncode == 0, synchronised.stdout
-    passed, output = json.loads(host.run(sys.executable, "-c", CHECK).stdout)
+    passed, output = json.loads(host.run(sys.executable, CHECK).stdout)
     assert passed and output.startswith("off by "), output
