@@ -5,7 +5,6 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -66,12 +65,3 @@ def listens(port: int, address: str = "127.0.0.1") -> bool:
     with socket.socket() as client:
         client.settimeout(1)
         return client.connect_ex((address, port)) == 0
-
-
-def until(condition, *details: str | Path, seconds: float = 60):
-    """Poll `condition` and return its first true result. On timeout, fail with `details`: a message, or log files to show."""
-    end = time.monotonic() + seconds
-    while not (found := condition()):
-        assert time.monotonic() < end, "\n".join(each.read_text() if isinstance(each, Path) else each for each in details)
-        time.sleep(0.05)
-    return found
