@@ -72,7 +72,7 @@ def test_the_printed_command_reproduces_a_failing_seed() -> None:
     _, output = find_violation("cp", run, "one-node reads", *CONTROLS["one-node reads"])
     problem, _, command = output.partition("\nreplay with a trace: ")
     root = Path(__file__).resolve().parents[3]
-    arguments = [sys.executable, *shlex.split(command)[1:]]
+    arguments = ["env", *(sys.executable if word == "python" else word for word in shlex.split(command))]
     done = subprocess.run(arguments, cwd=root, capture_output=True, text=True)
     assert done.returncode == 1, done.stderr
     assert problem.partition(": ")[2] in done.stdout
