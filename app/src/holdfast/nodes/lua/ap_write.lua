@@ -30,9 +30,9 @@ local prev, replaced = r[1] or '', r[2] or ''
 local epoch = string.format('%08x', tonumber(ARGV[3]))
 if string.sub(prev, 1, 8) == epoch and string.sub(prev, 10, 25) > hlc then hlc = string.sub(prev, 10, 25) end
 local ms, counter = tonumber(string.sub(hlc, 1, 12), 16), tonumber(string.sub(hlc, 13, 16), 16) + 1
-if counter > 65535 then ms, counter = ms + 1, 0 end
 local version
 repeat
+  if counter > 65535 then ms, counter = ms + 1, 0 end
   hlc = string.format('%012x%04x', ms, counter)
   version = epoch .. '.' .. hlc .. '.' .. ARGV[2]
   counter = counter + 1
