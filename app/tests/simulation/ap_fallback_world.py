@@ -25,7 +25,7 @@ from holdfast.nodes.command import Answer, Failed
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.ticks import PERIOD_SEC
 
-from app.tests.simulation.ap_node import ApNode
+from app.tests.simulation.ap_node import ApNode, Refused
 from app.tests.simulation.ap_world import Result
 from app.tests.simulation.events import Events
 
@@ -61,7 +61,7 @@ REPLACED = {
     "next node not told of the abandoned deadline": (service, "_outlast", no_floor),
 }
 #: For each negative control, a seed that is known to produce a violation.
-CONTROLS = dict(zip(REPLACED, (15, 15, 1, 52), strict=True))
+CONTROLS = dict(zip(REPLACED, (3, 3, 2, 30), strict=True))
 
 
 @dataclass
@@ -130,12 +130,15 @@ class Instance:
 
         def execute() -> None:
             """Execute the write on the node, as ap_write.lua does."""
-            target = self.world.nodes[node]
-            if latest != "" and target.clock() > latest:
+            hlc = int(floor[:12], 16), int(floor[12:], 16)
+            try:
+                version, sequence, incarnation = self.world.nodes[node].write(
+                    key, value, hlc, None if latest == "" else latest
+                )
+            except Refused:
                 self.events.count("late request refused")
                 self._carry(node, "replies", done, Failed("late", True))
                 return
-            version, sequence, incarnation = target.write(key, value, (int(floor[:12], 16), int(floor[12:], 16)))
             self.events.note(node, "minted", version, "for", value)
             write.minted.append(version)
             reply = Answer([version.encode(), b"%d" % sequence, incarnation.encode(), b"0"])

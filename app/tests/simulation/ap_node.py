@@ -18,6 +18,9 @@ from app.tests.simulation.events import Events
 EPOCH = 1
 DRIFT_MS = 500
 OUTBOX_CAP = 4
+PULL_ENTRIES = 5
+#: As in the scripts: the largest HLC counter, and the number of replaced versions that a key remembers.
+MAX_COUNTER, MAX_REPLACED = 0xFFFF, 32
 
 
 @dataclass(frozen=True)
@@ -142,12 +145,19 @@ class ApNode:
         self.memory, self.disk = state, copied(state)
         self._waiting.clear()
 
-    def write(self, key: str, value: str | None, floor: tuple[int, int]) -> tuple[str, int, str]:
-        """Write the key, or delete it if ``value`` is None. Return (version, sequence number, incarnation)."""
+    def write(
+        self, key: str, value: str | None, floor: tuple[int, int], latest: int | None = None
+    ) -> tuple[str, int, str]:
+        """Write the key, or delete it if ``value`` is None. Return (version, sequence number, incarnation).
+
+        Raise Refused if this node's clock has passed ``latest``.
+        """
         m = self.memory
         if m.state != "member":
-            raise Refused("not a member")
+            raise Refused("guard")
         now = self.clock()
+        if latest is not None and now > latest:
+            raise Refused("late")
         milliseconds, counter = max(m.hlc, (now, 0), min(floor, (now + DRIFT_MS, 0)), self._held(key))
         version = self._mint(key, milliseconds, counter)
         m.sequence += 1
@@ -155,26 +165,29 @@ class ApNode:
         m.values[key] = (version, value)
         return version, m.sequence, m.incarnation
 
-    def _mint(self, key: str, milliseconds: int, counter: int) -> str:
+    def _mint(self, key: str, milliseconds: int, counter: int, replacing: str = "") -> str:
         """Return the next version after the given hybrid logical clock time, skipping versions replaced by restamps."""
         while True:
-            counter += 1
+            milliseconds, counter = (milliseconds, counter + 1) if counter < MAX_COUNTER else (milliseconds + 1, 0)
             version = str(Version(self.epoch, milliseconds, counter, self.name))
-            if version not in self.memory.replaced.get(key, ()):
+            if version != replacing and version not in self.memory.replaced.get(key, ()):
                 self.memory.hlc = (milliseconds, counter)
                 return version
 
     def _held(self, key: str) -> tuple[int, int]:
+        """The HLC that a new version of the key must exceed. Raise Refused if the key is from a later region epoch."""
         if key not in self.memory.values:
             return (0, 0)
         held = Version.parse(self.memory.values[key][0])
-        return (held.milliseconds, held.counter)
+        if held.region_epoch > self.epoch:
+            raise Refused("guard")
+        return (held.milliseconds, held.counter) if held.region_epoch == self.epoch else (0, 0)
 
     def read(self, key: str) -> tuple[str | None, str, int, dict[str, Position], int]:
         """Return (the key's version, incarnation, own sequence number, replication positions, parked entry count)."""
         m = self.memory
         if m.state != "member":
-            raise Refused("not a member")
+            raise Refused("guard")
         return m.values.get(key, (None,))[0], m.incarnation, m.sequence, self.positions(), len(m.parked)
 
     def positions(self) -> dict[str, Position]:
@@ -188,7 +201,7 @@ class ApNode:
         m = self.memory
         if m.state != "member" and reader != "repair":
             raise Refused("what a recovering node lacks is not known yet")
-        entries = [e for e in m.outbox if e.sequence > after][:5]
+        entries = [e for e in m.outbox if e.sequence > after][:PULL_ENTRIES]
         return m.incarnation, m.sequence, m.peers.get(reader, ""), entries
 
     def scan(self) -> tuple[str, int, int, list[Entry]]:
@@ -202,9 +215,9 @@ class ApNode:
         return [Entry(0, k, *m.values[k], m.replaced.get(k, frozenset())) for k in keys if k in m.values]
 
     def future(self) -> list[Entry]:
-        """The future-dated entries, parked or stored, that `holdfast parked` would list."""
-        limit = self.clock() + DRIFT_MS
-        return [e for e in self.scan()[3] if Version.parse(e.version).milliseconds > limit]
+        """What `holdfast parked` would list: all parked entries, and the stored ones that are future-dated."""
+        limit, entries, parked = self.clock() + DRIFT_MS, self.scan()[3], len(self.memory.parked)
+        return entries[:parked] + [e for e in entries[parked:] if Version.parse(e.version).milliseconds > limit]
 
     def restamp(self, incarnation: str, rows: list[Entry], reuse: bool) -> list[tuple[str, str, str, int]]:
         """Give the future-dated ``rows`` new versions. Return (key, old version, new version, sequence) for each.
@@ -218,7 +231,7 @@ class ApNode:
         m.hlc = (limit, m.hlc[1] if m.hlc[0] == limit else 0)
         for row in rows:
             value = m.values[row.key][1] if row.key in m.values else row.value
-            version = row.version if reuse else self._mint(row.key, *m.hlc)
+            version = row.version if reuse else self._mint(row.key, *m.hlc, row.version)
             m.sequence += 1
             gone = {row.version}
             if row.key in m.values and newer(m.values[row.key][0], version):
@@ -232,7 +245,7 @@ class ApNode:
 
     def _note_replaced(self, key: str, versions: frozenset[str]) -> None:
         m = self.memory
-        m.replaced[key] = m.replaced.get(key, frozenset()) | versions
+        m.replaced[key] = frozenset(sorted(versions.union(m.replaced.get(key, ())))[-MAX_REPLACED:])
         for version in versions:
             m.parked.pop((version, key), None)
 
@@ -243,7 +256,7 @@ class ApNode:
             raise Refused("guard")
         for row in self.digest_rows(cutoff, gone):
             total.add(row[3])
-        m.digests = {c: d for c, d in m.digests.items() if c > cycle - 8} | {cycle: total.digest(m.incarnation)}
+        m.digests = {c: d for c, d in m.digests.items() if c >= cycle - 8} | {cycle: total.digest(m.incarnation)}
         return m.digests[cycle]
 
     def digest_rows(self, cutoff: int, gone: int) -> list[tuple[bytes, bytes, bytes, bytes]]:
@@ -262,7 +275,7 @@ class ApNode:
     def apply(
         self, incarnation: str, origin: str, expected: str, position: str, entries: list[Entry], mark: int | None = None
     ) -> int:
-        """Merge entries from ``origin``, and return how many changed a key.
+        """Merge entries from ``origin``, and return how many changed a key's version.
 
         Raise Refused unless ``expected`` equals the stored replication cursor. A full merge passes '*' to skip that
         check, and is refused instead if this node's garbage collection mark no longer equals ``mark``.
@@ -298,9 +311,10 @@ class ApNode:
             self._note_replaced(key, replaces)
         gone, held = m.replaced.get(key, frozenset()), m.values.get(key)
         if held is not None and held[0] == version:
-            if divergence.rank(*content(value)) <= divergence.rank(*content(held[1])):
-                return 0
-        elif version in gone or (held is not None and held[0] not in gone and not newer(version, held[0])):
+            if divergence.rank(*content(value)) > divergence.rank(*content(held[1])):
+                m.values[key] = (version, value)
+            return 0
+        if version in gone or (held is not None and held[0] not in gone and not newer(version, held[0])):
             return 0
         m.values[key] = (version, value)
         return 1
@@ -318,7 +332,7 @@ class ApNode:
             (v, "" if not v else "d" if hide_deadlines and deadline(x) else kind(x))
             for v, x in (m.values.get(k, ("", "")) for k in keys)
         )
-        parked = frozenset(key for _, key in m.parked)
+        parked = frozenset(key for _, key in m.parked if keys)
         return NodeState(self.clock(), m.sequence, m.marks.mark, m.marks.done, self.positions(), held, parked)
 
     def raise_mark(self, incarnation: str, mark: int, floor: str) -> Done:
@@ -345,13 +359,14 @@ class ApNode:
         return Done(len(gone))
 
     def take_tombstones(self, incarnation: str, mark: int, rows: tuple[tuple[str, str], ...]) -> Done:
+        self._expect(incarnation)
         self.apply(incarnation, "", "*", "", [Entry(0, k, v, None) for k, v in rows], mark)
         self._events.count("tombstone sent again")
         self.sent |= set(rows)
         return Done()
 
     def purge(self, incarnation: str, floor: str, record: str, origins: list[str]) -> int:
-        """Remove every entry whose version is at most ``floor``, and return how many keys were removed."""
+        """Remove every entry whose version is at most ``floor``, and return how many were removed."""
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")
@@ -359,8 +374,9 @@ class ApNode:
         old = [k for k, (v, _) in m.values.items() if not newer(v, floor)]
         for key in old:
             del m.values[key]
+        parked = len(m.parked)
         m.parked = {(v, k): x for (v, k), x in m.parked.items() if newer(v, floor)}
-        return len(old)
+        return len(old) + parked - len(m.parked)
 
     def settle(self, incarnation: str, marks: Marks) -> Done:
         if self.memory.incarnation != incarnation:

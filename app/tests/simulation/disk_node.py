@@ -6,8 +6,9 @@ from dataclasses import replace
 
 from holdfast.cp.contract import GuardMismatch, NotDone, Register
 from holdfast.cp.registers import EMPTY
+from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING
 from holdfast.repair import verify_steps as steps
-from holdfast.repair.plan import Inspect, Page
+from holdfast.repair.plan import Done, Inspect, SwapGuard
 from holdfast.repair.verify_steps import Entry, Found
 
 from app.tests.simulation.nodes import SimNode
@@ -22,11 +23,14 @@ class DiskNode(SimNode):
 
     @property
     def unverified(self) -> bool:
-        return self.verified != self.run_id and "restarted nodes are trusted" not in self._controls
+        member = self.guard is not None and self.guard.state == MEMBER
+        return member and self.verified != self.run_id and "restarted nodes are trusted" not in self._controls
 
     def execute(self, request, process):
         if isinstance(request, Inspect):
             return replace(super().execute(request, process), unverified=self.unverified)
+        if isinstance(request, SwapGuard):
+            return self._move(request)
         if request.guard.must_be_verified and self.unverified and "only polls notice a restart" not in self._controls:
             return UNVERIFIED
         if not isinstance(request, steps.VerifyStep):
@@ -37,6 +41,15 @@ class DiskNode(SimNode):
             return NotDone("changed", True)
         return self._verify(request) or Found([])
 
+    def _move(self, move):
+        before, reply = self.guard and self.guard.state, super()._move(move)
+        if reply == Done():
+            if move.new.state == RECOVERING or before == PROMOTED:
+                self._set("verified", self.run_id)
+            if (before, move.new.state) == (RECOVERING, MEMBER):
+                self.reported = False
+        return reply
+
     def _verify(self, request):
         """Every Claim succeeds, because safety must not depend on the lease."""
         match request:
@@ -45,25 +58,29 @@ class DiskNode(SimNode):
                 self._set("verified", self.run_id if trust else self.verified)
             case steps.ReportDamage():
                 self.reported = True
-            case steps.ListKeys(guard, _, cursor):
-                page = self._page(Page(guard, cursor))
-                return Found(sorted({key for key, _ in (*page.page, *page.promises)}), page.cursor)
+            case steps.ListKeys(_, _, cursor):
+                keys, cursor = self._scan(cursor)
+                return Found(sorted(keys), cursor)
             case steps.FindMissing(_, keys) if "missing keys not copied" not in self._controls:
                 return Found([key for key in keys if self._entry(key) == Entry()])
             case steps.ReadEntries(_, keys, digests):
                 entries = [self._entry(key) for key in keys[: self._events.random.randint(1, 4)]]
-                blind = digests and "only tags are compared" in self._controls
-                return Found([entry._replace(value=None) if blind else entry for entry in entries])
+                return Found([self._digest(entry) for entry in entries] if digests else entries)
             case steps.Overwrite(_, _, rows):
                 for row in rows:
                     self._overwrite(*row)
             case steps.ResetFloor(_, _, floor, batch) if "own floor kept" not in self._controls:
-                self._set_collection((floor, batch, False))
+                self._set_collection((self._sound_floor(floor), batch if floor else self.collection[1], False))
         return None
 
     def _entry(self, key: str) -> Entry:
         held, promise = self.registers.get(key), self.promises.get(key, "")
         return Entry(held.tag, held.kind, held.value, promise) if held else Entry(promise=promise)
+
+    def _digest(self, entry: Entry) -> Entry | bytes:
+        if self._damaged(entry.tag) or self._damaged(entry.promise):
+            return b""
+        return entry._replace(value=None) if "only tags are compared" in self._controls else entry
 
     def _overwrite(self, key: str, seen: str, new: Entry) -> None:
         held = self.registers.get(key, EMPTY)

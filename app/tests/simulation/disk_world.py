@@ -29,7 +29,7 @@ DAMAGE = ("reverted", "tail lost", "value flipped", "key flipped", "tag flipped"
 CONTROLS = {
     "restarted nodes are trusted": ("disk", 0, 200),
     "only polls notice a restart": ("disk", 79, 1000),
-    "the highest tag wins": ("disk", 1, 500),
+    "the highest tag wins": ("disk", 8, 500),
     "only tags are compared": ("disk", 9, 1000),
     "missing keys not copied": ("disk", 5, 2000),
     "own floor kept": ("disk", 0, 500),

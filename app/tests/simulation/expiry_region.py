@@ -33,6 +33,8 @@ from app.tests.simulation.events import Events
 from app.tests.simulation.nodes import SimNode
 
 NAMES = ("a", "b", "c")
+#: Keys with their tags or versions.
+Rows = tuple[tuple[str, str], ...]
 
 
 @dataclass(frozen=True)
@@ -113,25 +115,33 @@ class Region:
         return [self.cp[n].execute(step, "") if n in self.up else NotDone("down", True) for n, step in steps]
 
     def collect_cp(self, node: str, horizon: Checkpoint) -> int:
-        """Collect expired CP keys, as cp_collect_scan.lua and cp/collector.py do, and return how many were removed.
+        """Collect expired CP keys, as cp/collector.py does, and return how many were removed."""
+        old, unsealed = self.scan_cp(node, horizon.cp_ms)
+        for key, proposal in drive(cp.expire(unsealed, self.members(), NAMES), self._round).items():
+            self.propose(key, proposal)
+        return drive(cp.collect(old, self.members(), NAMES, self.writers.next()), self._round).count
+
+    def scan_cp(self, node: str, horizon_ms: int) -> tuple[Rows, Rows]:
+        """Return the collectable tombstones and the unsealed expired keys, as cp_collect_scan.lua does.
 
         This world has no deletes, so every tombstone comes from an expired key.
         """
         gone = {k: r for k, r in self.cp[node].registers.items() if kinds.is_gone(r.kind, self.now())}
         unsealed = tuple((k, r.tag) for k, r in gone.items() if not self._sealed(r))
-        for key, proposal in drive(cp.expire(unsealed, self.members(), NAMES), self._round).items():
-            self.propose(key, proposal)
-        old = tuple(
-            (k, r.tag) for k, r in gone.items() if self._sealed(r) and Tag.parse(r.tag).counter <= horizon.cp_ms
-        )
-        return drive(cp.collect(old, self.members(), NAMES, self.writers.next()), self._round).count
+        old = tuple((k, r.tag) for k, r in gone.items() if self._sealed(r) and Tag.parse(r.tag).counter <= horizon_ms)
+        return old, unsealed
 
     def _sealed(self, register: Register) -> bool:
         writer = Tag.parse(register.tag).writer
         return kinds.is_tombstone(register.kind) and (writer == sealed(writer) or "no seal" in self.controls)
 
+    def scan_ap(self, node: str, horizon_hlc: str) -> Rows:
+        """Return the expired values up to the horizon, as ap_collect_scan.lua does."""
+        gone = ((k, v) for k, (v, x) in self.ap[node].memory.values.items() if kinds.is_gone(kind(x), self.now()))
+        return tuple((k, v) for k, v in gone if hlc_of(v) <= horizon_hlc)
+
     def collect_ap(self, node: str, horizon: Checkpoint) -> int:
-        rows = tuple((k, v) for k, v in self.ap[node].old_tombstones(0) if hlc_of(v) <= horizon.ap_hlc)
+        rows = self.scan_ap(node, horizon.ap_hlc)
         grace_ms, expired = TOMBSTONE_GRACE_SEC * 1000, frozenset(dict(rows))
         steps = ap.collect(rows, self.members(), NAMES, grace_ms, expired=expired, horizon=horizon)
         return drive(steps, lambda wanted: [self._ap_step(self.ap[n], step) for n, step in wanted]).count

@@ -1,7 +1,7 @@
 """A simulated node that models the Lua scripts and ``appendfsync always``, one command at a time.
 
 Each script checks the guard and the tag atomically. A reply is sent once all earlier writes are on disk. A crash may
-lose the most recent unsynced writes.
+lose the most recent unsynced writes. integration/test_lua_model.py compares this model with the scripts.
 """
 
 from __future__ import annotations
@@ -20,9 +20,11 @@ from holdfast.cp.contract import (
     Prepare,
     Query,
     Range,
+    Register,
     Reply,
     Store,
 )
+from holdfast.cp.damage import tag_limit
 from holdfast.cp.registers import EMPTY
 from holdfast.kinds import is_value, parse
 from holdfast.nodes.guard import RECOVERING, Guard
@@ -44,12 +46,15 @@ from holdfast.repair.plan import (
     StepReply,
     SwapGuard,
 )
+from holdfast.versions import VALUE, Tag
 
 from app.tests.simulation.events import Events
 
 PAGE_KEYS = 2
 #: Node clocks start at this value, so that a clock that is behind still reads above zero.
 CLOCK_AT_START = 1000
+#: The promise that cp_store.lua adds to an expiring value, to reserve memory. It is below every tag.
+PLACEHOLDER = str(Tag(0, 0, "0" * 28))
 Answer = Callable[[StepReply], None]
 
 
@@ -158,9 +163,18 @@ class SimNode:
         self.erase(guard)
         self.registers, self.collection, self.promises = dict(kept[0]), kept[1], dict(kept[2])
 
+    def _empty(self) -> bool:
+        return not (self.registers or self.promises or any(self.collection))
+
+    def _damaged(self, tag: str) -> bool:
+        return tag > tag_limit(self.guard.region_epoch)
+
+    def _sound_floor(self, floor: str) -> str:
+        return str(Tag(self.guard.region_epoch, self.clock(), "0" * 28)) if self._damaged(floor) else floor
+
     def execute(self, request: Step, process: str) -> StepReply:
         if isinstance(request, Inspect):
-            return NodeState(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
+            return NodeState(self.guard, self._empty(), self.run_id, self.collection[0], batch=self.collection[1])
         if isinstance(request, SwapGuard):
             return self._move(request)
         if not self._guard_matches(request.guard, process):
@@ -177,7 +191,7 @@ class SimNode:
             reply = [
                 self._register(GuardedRequest(guard, k, Store(new, guard.incarnation))) for k, new in request.registers
             ]
-            return next((t for t in reply if isinstance(t, Floored)), Done())
+            return NotDone("floor", True) if any(isinstance(t, Floored) for t in reply) else Done()
         if isinstance(request, Promise):
             self._events.count("promises copied")
             if f"{'repair' if self.guard.state == RECOVERING else 'level'} without promises" not in self._controls:
@@ -193,7 +207,7 @@ class SimNode:
     def _collect(self, request: Lock | Hold | Drop | Floor | DropKeys) -> StepReply:
         floor, batch, locked = self.collection
         if isinstance(request, Floor):
-            self._set_collection((max(floor, request.floor), batch, locked))
+            self._set_collection((max(self._sound_floor(floor), self._sound_floor(request.floor)), batch, locked))
             return Done()
         if isinstance(request, Lock):
             if locked and batch not in (request.batch, request.over):
@@ -243,7 +257,7 @@ class SimNode:
         if isinstance(ask.request, Query):
             if not ask.request.want_value:
                 tag = held.tag if ask.request.bare else top
-                return Reply(replace(held, tag=tag, value=None), clock_ms=self.clock() if ask.request.clock else 0)
+                return Reply(Register(tag, VALUE, None), clock_ms=self.clock() if ask.request.clock else 0)
             if promise > held.tag or parse(held.kind).expires_ms:
                 return Reply(held, promise, clock_ms=self.clock())
             return Reply(held)
@@ -255,6 +269,8 @@ class SimNode:
         if isinstance(ask.request, Prepare):
             if ask.request.tag > top:
                 self._promise(ask.key, ask.request.tag)
+            if ask.request.tag < top and is_value(held.kind) and held.tag:
+                held = replace(held, value=b"")  # a refused ballot gets no value
             return Reply(held, top, floor, self.clock())
         if isinstance(ask.request, Range):
             indexed = {*self.registers, *(() if "promises not listed" in self._controls else self.promises)}
@@ -270,16 +286,26 @@ class SimNode:
                 return Floored("floor", True, floor, named)
             self._events.count("vouched store")
         if new.tag > held.tag:
-            self._undo.append(lambda: self._put(ask.key, held))
+            self._undo.append(lambda: (self._put(ask.key, held), self._put_promise(ask.key, promise)))
             self.registers[ask.key] = new
-        overtaken = held.tag > new.tag and "no floor for collected promises" not in self._controls
-        return Reply(new, promise, floor if overtaken else "")
+            if not promise and parse(new.kind).expires_ms:
+                self.promises[ask.key] = PLACEHOLDER
+        if held.tag <= new.tag:
+            return Reply(new, promise)
+        hidden = "no floor for collected promises" in self._controls
+        return Reply(Register(held.tag, VALUE, None), promise, "" if hidden else floor)
 
     def _promise(self, key: str, promise: str) -> None:
         before = self.promises.get(key, "")
         if promise != before:
-            self._undo.append(lambda: self.promises.update({key: before}))
+            self._undo.append(lambda: self._put_promise(key, before))
+            self._put_promise(key, promise)
+
+    def _put_promise(self, key: str, promise: str) -> None:
+        if promise:
             self.promises[key] = promise
+        else:
+            self.promises.pop(key, None)
 
     def _put(self, key: str, register: object) -> None:
         if register is EMPTY:
@@ -288,7 +314,7 @@ class SimNode:
             self.registers[key] = register
 
     def _move(self, move: SwapGuard) -> StepReply:
-        if move.expected != self.guard or (move.expected is None and self.registers):
+        if move.expected != self.guard or (move.expected is None and not self._empty()):
             return GuardMismatch(self.guard)
         if move.batch not in (None, self.collection[1]) and "collected beside a new node" not in self._controls:
             self._events.count("switch refused after a collection")
@@ -307,11 +333,18 @@ class SimNode:
         return Done()
 
     def _page(self, page: Page) -> StepReply:
-        """Model SCAN: the order depends on a per-process hash, and adding keys never reorders the others."""
-        keys = {*self.registers, *(key for key, promise in self.promises.items() if promise)}
-        order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)
-        after = [pair for pair in order if pair[0] > int(page.cursor)]
-        rows = tuple((key, self.registers[key].tag) for _, key in after[:PAGE_KEYS] if key in self.registers)
-        promises = tuple((key, self.promises[key]) for _, key in after[:PAGE_KEYS] if self.promises.get(key))
-        cursor = "0" if len(after) <= PAGE_KEYS else str(after[PAGE_KEYS - 1][0])
+        keys, cursor = self._scan(page.cursor)
+        tags = ((key, self.registers[key].tag) for key in keys if key in self.registers)
+        rows = tuple((key, tag) for key, tag in tags if not self._damaged(tag))
+        promises = tuple(
+            (k, self.promises[k]) for k in keys if k in self.promises and not self._damaged(self.promises[k])
+        )
         return Rows(self.run_id, cursor, len(rows), rows, promises)
+
+    def _scan(self, cursor: str) -> tuple[list[str], str]:
+        """Model SCAN: the order depends on a per-process hash, and adding keys never reorders the others."""
+        keys = {*self.registers, *self.promises}
+        order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)
+        after = [pair for pair in order if pair[0] > int(cursor)]
+        cursor = "0" if len(after) <= PAGE_KEYS else str(after[PAGE_KEYS - 1][0])
+        return [key for _, key in after[:PAGE_KEYS]], cursor

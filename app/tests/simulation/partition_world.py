@@ -100,7 +100,7 @@ class PartitionWorld(World):
         if held and self.control != "lease holders leave the report":
             self.change(name, no_lease=None)
         elif not held and self.control != "no report":
-            self.change(name, no_lease=(first if now - last <= detection.REPORT_GAP_MS else now, now))
+            self.change(name, no_lease=(first if 0 <= now - last <= detection.REPORT_GAP_MS else now, now))
 
     def replicate(self) -> None:
         for name, node in self.west.items():

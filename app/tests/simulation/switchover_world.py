@@ -126,11 +126,15 @@ class World:
         """Apply one step to a node, as region_move.lua and region_vote.lua do."""
         node = self.old[name]
         if isinstance(step, Move) and name in step.guards and node.guard == step.seen[name].guard:
-            if node.guard.state != FENCED:
+            if step.guards[name].state != FENCED:
+                same_epoch = step.guards[name].region_epoch == node.guard.region_epoch
+                node = replace(node, fenced_from="", fenced_epoch=node.fenced_epoch if same_epoch else None)
+            elif node.guard.state != FENCED:
                 node = replace(node, fenced_from=node.guard.state, fenced_epoch=node.guard.region_epoch)
             self.old[name] = replace(node, guard=step.guards[name], switchover=step.offer or node.switchover)
         if isinstance(step, Vote):
             first = node.switchover == record(step.epoch, OFFERED) or self.control == "votes can change"
-            if first and (step.value == CANCELLED or (node.guard.state, node.guard.region_epoch) == (FENCED, EPOCH)):
+            fenced = (node.guard.state, node.guard.region_epoch) == (FENCED, step.epoch)
+            if first and (step.value == CANCELLED or fenced):
                 self.old[name] = replace(node, switchover=record(step.epoch, step.value))
         return self.new[name] if step is Step.POLL_NEW else node
