@@ -12,7 +12,6 @@ from holdfast_ops.errors import Problem
 
 from ..lab import machine
 from ..progress import Report
-from .commands import PYTHON
 
 # Shared libraries that the unpacked programs need, with their packages.
 LIBRARIES = {
@@ -36,7 +35,7 @@ def check_environment() -> str:
 
 def prepare(report: Report) -> str:
     (paths.VENV / "bin").mkdir(parents=True, exist_ok=True)
-    environment = ThreadPoolExecutor(1).submit(_python_and_rclone, report)
+    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
     server = paths.VENV / "bin" / "redis-server"
     packages = []
     if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # renders drill reports
@@ -68,6 +67,7 @@ def prepare(report: Report) -> str:
     _name_server(report)
     _edge(report)
     _acme(report)
+    _s3_server(report)
     _with_libraries(report, "logrotate", "logrotate", "usr/sbin/logrotate", ("libacl1", "libpcre2-8-0", "libpopt0", "libselinux1"))
     return environment.result()
 
@@ -91,14 +91,13 @@ def prepare_syslog_ng(report: Report) -> list[str]:
     return [str(paths.VENV / "bin/syslog-ng"), f"--module-path={module.parent}"]
 
 
-def _python_and_rclone(report: Report) -> str:
-    """Install the Python requirements, and use them to fetch rclone. Debian's is too old to serve S3."""
-    note = machine.python_environment(report)
-    program = paths.VENV / "conda/rclone"
-    if not program.exists():
-        command = [PYTHON, "-P", str(Path(__file__).with_name("conda_program.py")), "rclone 1.73.*", str(program)]
-        report.command(command, cause=f"rclone could not be fetched from conda-forge to {program}")
-    return note
+def _s3_server(report: Report) -> None:
+    """Install conda-forge's rclone, because Debian's is too old to serve S3. Without micromamba, its tests are skipped."""
+    prefix = paths.VENV / "rclone"
+    if shutil.which("micromamba") and not (prefix / "bin/rclone").exists():
+        shutil.rmtree(prefix, ignore_errors=True)  # left by an interrupted installation
+        command = ["micromamba", "create", "-yq", f"--prefix={prefix}", "--override-channels", "-c", "conda-forge", "rclone=1.73"]
+        report.command(command, cause="rclone could not be installed from conda-forge")
 
 
 def _edge(report: Report) -> None:

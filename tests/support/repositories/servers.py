@@ -13,6 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.support import ROOT
 from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.local_servers import NEW_CERTIFICATE, free_port, listens, openssl
@@ -20,7 +22,7 @@ from tests.support.missing_programs import require
 from tests.support.waiting import wait_for
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
-RCLONE = ROOT / ".venv/conda/rclone"
+RCLONE = ROOT / ".venv/rclone/bin/rclone"
 #: A standard Debian user without a shell, as on an SFTP-only server.
 USER = "backup"
 
@@ -175,6 +177,8 @@ class S3(Server):
         return made
 
     def start(self) -> None:
+        if not os.path.exists(RCLONE) and not shutil.which("micromamba"):
+            pytest.skip("the S3 server is not installed; put micromamba on PATH, and run sudo bin/test")
         require(RCLONE)
         command = [str(RCLONE), "serve", "s3", "--addr", f"{self.address}:{self.port}", "--config", "/dev/null"]
         command += ["--cert", str(self.certificate), "--key", str(self.key)]
