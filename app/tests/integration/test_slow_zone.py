@@ -12,7 +12,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager
 from pathlib import Path
 from statistics import median
-from typing import Any
 
 import pytest
 
@@ -25,7 +24,7 @@ from app.tests.integration.three_zones import (
     starved,
     three_zones,
 )
-from tests.support.service.cluster import SRC, TOKENS, USUAL, Reply
+from tests.support.service.cluster import SRC, TOKENS, Reply, release_options
 from tests.support.waiting import wait_for
 
 Fault = Callable[[Zone], AbstractContextManager[None]]
@@ -62,12 +61,6 @@ def assert_all_in_service(zones: list[Zone]) -> None:
         assert (health.status, health.json["zone"]) == (200, zone.name)
 
 
-def release_f1c6e9dd(directory: Path) -> dict[str, Any]:
-    archive = subprocess.check_output(["git", "archive", "f1c6e9dd", "app/src"], cwd=SRC.parents[1])
-    subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
-    return {"launch": USUAL, "PYTHONPATH": str(directory / "app/src")}
-
-
 def test_a_handover_moves_requests_but_not_health_checks_or_forwarded_requests(directory: Path) -> None:
     """Sets the weight in place of handover.lua, and waits for each route, because a busy machine fails checks."""
 
@@ -93,7 +86,7 @@ def test_a_handover_moves_requests_but_not_health_checks_or_forwarded_requests(d
     [("cp", starved, ""), ("cp", starved, "ab"), ("ap", starved, ""), ("ap", slow_disk, ""), ("cp", delayed_nodes, "")],
 )
 def test_a_slow_zone_hands_over(directory: Path, mode: str, fault: Fault, older_zones: str) -> None:
-    settings = {name: release_f1c6e9dd(directory) for name in older_zones}
+    settings = {name: release_options(directory, "f1c6e9dd") for name in older_zones}
     with three_zones(directory, mode, **settings) as (a, b, c):
         assert {served_by(reply) for reply in writes(a, 8)} == {"a"}
         with fault(a), ThreadPoolExecutor() as pool:
