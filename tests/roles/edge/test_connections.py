@@ -57,8 +57,9 @@ class Edge:
         """Set the instance's health in HAProxy directly, instead of waiting for a health check."""
         assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
 
-    def statistic(self, name):
-        return int(self.command("show stat cp 1 -1 typed").partition(f".{name}.")[2].split()[0].rpartition(":")[2])
+    def statistic(self, name, proxy="cp 1"):
+        """`proxy` is a name, and 1 for a frontend or 2 for a backend."""
+        return int(self.command(f"show stat {proxy} -1 typed").partition(f".{name}.")[2].split()[0].rpartition(":")[2])
 
     def storm(self):
         """Open many connections at once, without TLS, so that even a busy machine reaches the rate."""
@@ -216,7 +217,7 @@ def test_an_edge_with_a_long_queue_keeps_the_connections_that_it_refuses(edge, h
     clients = [Streams(edge), Streams(edge)]
     with clients[0].socket, clients[1].socket:
         queued = [client.send(*["slow"] * 60) for client in clients]
-        until(lambda: "u32:120" in edge.command("show stat cp_reads 2 -1 typed").partition(".scur.")[2].split()[0], "the queue")
+        wait_for("the queue", lambda: edge.statistic("scur", "cp_reads 2") == 120)
         before = edge.connections()
         assert [http1(503), http1(503)] == [503, 503]
         opened = edge.connections() - before
