@@ -3,7 +3,7 @@
 # When to use: after dr_failover.yml, once the old region is healthy again; or for a planned switchover.
 # When not to use: the active region is lost or serves wrong data (dr_failover.yml), or any host in either region is down.
 # Impact: reads and writes fail for a few seconds during the switchover. No acknowledged write is lost.
-# Duration: a minute, plus a full resync of the region's nodes (about a minute per few GB).
+# Duration: a minute, plus comparing and resyncing the regions: up to eight minutes per million keys on a busy machine.
 # Rollback: dr_failback.yml (to the other region)
 # Command: holdfast-deploy run dr_failback -i INVENTORY -e to=east -e 'reason="east has power again"'
 #
