@@ -66,6 +66,18 @@ def test_tokens_take_turns_for_slots() -> None:
     assert worker.admission.slots.held == 0
 
 
+def test_only_a_request_behind_a_long_queue_of_its_own_token_waits_longer(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("holdfast.server.slots.LONG_QUEUE_SEC", TIMEOUT_SEC)
+    slots = Slots(1)
+    assert slots.acquire("greedy", 0)
+    ahead = [gevent.spawn(slots.acquire, "greedy", TIMEOUT_SEC) for _ in range(101)]
+    last, other = gevent.spawn(slots.acquire, "greedy", 0.001), gevent.spawn(slots.acquire, "quiet", 0.01)
+    assert other.get(timeout=60) is False
+    for _ in (*ahead, last):
+        slots.release()
+    assert last.get(timeout=60) is True
+
+
 def test_a_slot_does_not_go_to_a_request_that_has_given_up() -> None:
     slots = Slots(1)
     assert [slots.acquire("a", 0.001), slots.acquire("b", 0.001)] == [True, False]

@@ -7,6 +7,10 @@ from collections import deque
 
 from .mailbox import Mailbox
 
+#: A request behind more than LONG_QUEUE of its own token's waits LONG_QUEUE_SEC longer. A refusal costs over half as
+#: much CPU as a write, so refusing a long queue every second would leave little for the admitted requests.
+LONG_QUEUE, LONG_QUEUE_SEC = 100, 3.0
+
 
 class Slots:
     """A semaphore that serves waiting tokens round-robin, and each token's requests in order.
@@ -20,12 +24,17 @@ class Slots:
         self._queues: dict[str, deque[Mailbox]] = {}
 
     def acquire(self, token: str, seconds: float) -> bool:
-        """Take a slot for the token of this name. Returns False if its turn does not come within ``seconds``."""
+        """Take a slot for the token of this name. Returns False if its turn does not come in time.
+
+        That is within ``seconds``, plus LONG_QUEUE_SEC in a long queue.
+        """
         if self.held < self._count:
             self.held += 1
             return True
         granted = Mailbox()
         waiting = self._queues.setdefault(token, deque())
+        if len(waiting) > LONG_QUEUE:
+            seconds += LONG_QUEUE_SEC
         waiting.append(granted)
         try:
             granted.get(seconds)
