@@ -13,6 +13,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.programs import succeeded
+from tests.support.releases import export
 from tests.support.stubs import Reply, Stub
 
 HOSTS = ["a1,{}.11,east,a", "b1,{}.12,east,b", "c1,{}.13,east,c", "dr1,{}.14,west,d", "ops1,{}.15"]
@@ -99,8 +100,7 @@ def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
 
 @pytest.mark.parametrize("rotating", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_plain_ansible_reads_the_secrets_and_settings_of_a_lab_from_an_earlier_release(tmp_path, rotating):
-    released = subprocess.check_output(["git", "archive", "76714929", "cli", "pyproject.toml"], cwd=ROOT)
-    subprocess.run(["tar", "-xC", tmp_path], input=released, check=True)
+    export("76714929", tmp_path, "cli", "pyproject.toml")
     subprocess.run([sys.executable, "-c", "from holdfast_cli.lab import secrets_files as s; s.make()"], cwd=tmp_path / "cli", check=True)
     lab = Checkout(tmp_path / "new")
     (tmp_path / ".lab").rename(lab.state)

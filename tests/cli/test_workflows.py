@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import subprocess
 
 import pytest
@@ -10,6 +9,7 @@ import yaml
 from holdfast_cli.dev import proofs, tests
 
 from tests.support import ROOT
+from tests.support.conda_forge import installed
 
 WORKFLOW = ROOT / ".github/workflows/test.yml"
 PROOFS = [[f"proofs {name}"] for name in proofs.GROUPS]
@@ -26,10 +26,7 @@ def test_each_event_runs_its_stages(tmp_path, event, stages):
 
 @pytest.mark.long
 def test_actionlint_accepts_the_workflows(tmp_path):
-    if not (program := shutil.which("actionlint")):
-        assert shutil.which("micromamba"), "put actionlint on PATH, or micromamba, which installs it"
-        subprocess.run(["micromamba", "create", "-yq", "--prefix", tmp_path / "tool", "--channel", "conda-forge", "actionlint"], check=True)
-        program = tmp_path / "tool/bin/actionlint"
+    program = installed("actionlint", tmp_path)
     subprocess.run([program, WORKFLOW, ROOT / "docs/examples/github-upkeep.yml"], check=True)
     (tmp_path / "broken.yml").write_text(WORKFLOW.read_text().replace("needs: choose", "needs: nothing"))
     assert subprocess.run([program, tmp_path / "broken.yml"], capture_output=True).returncode == 1

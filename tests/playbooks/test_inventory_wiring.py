@@ -1,12 +1,10 @@
 """playbooks/group_vars (the wiring) derives the host variables that an inventory leaves unset. Released inventories must still work."""
 
 import functools
-import io
 import json
 import re
 import shutil
-import subprocess
-import tarfile
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -15,11 +13,17 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
+from tests.support.releases import export
 
-#: The first release's inventories, file by file. This needs the Git history: in a shallow clone, run git fetch --unshallow.
-ARCHIVE = subprocess.check_output(["git", "archive", "f06a5c5:inventories", "*/hosts.yml", "*/state.py", "*/group_vars/*"], cwd=ROOT)
-with tarfile.open(fileobj=io.BytesIO(ARCHIVE)) as archive:
-    RELEASED = {file.name: archive.extractfile(file).read().decode() for file in archive if file.isfile()}
+
+def released_inventories() -> dict[str, str]:
+    """The first release's inventories, file by file."""
+    with tempfile.TemporaryDirectory() as directory:
+        top = export("f06a5c5:inventories", Path(directory), "*/hosts.yml", "*/state.py", "*/group_vars/*")
+        return {str(file.relative_to(top)): file.read_text() for file in sorted(top.rglob("*")) if file.is_file()}
+
+
+RELEASED = released_inventories()
 WIRING = {path.stem: yaml.safe_load(path.read_text()) for path in (ROOT / "playbooks/group_vars").glob("*.yml")}
 VAULT = sorted(set(re.findall(r"\bvault_\w+", json.dumps(list(RELEASED.values())))))
 #: A playbook that writes every host's resolved variables to one JSON file.

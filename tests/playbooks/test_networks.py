@@ -11,6 +11,7 @@ import yaml
 from holdfast_cli.deploy import init
 
 from tests.support import ROOT
+from tests.support.conda_forge import install
 from tests.support.host_variables import add_vault, resolve
 from tests.support.init_arguments import arguments
 from tests.support.loaded_ansible import playbook
@@ -148,10 +149,7 @@ def test_the_documented_constructed_inventory_works(tmp_path):
 @pytest.mark.long
 def test_the_documented_terraform_output_is_a_valid_inventory(tmp_path):
     """Runs the real OpenTofu or Terraform. A local value replaces the AWS instances, so no provider is needed."""
-    if not (program := shutil.which("tofu") or shutil.which("terraform")):
-        assert shutil.which("micromamba"), "put tofu or terraform on PATH, or micromamba, which installs OpenTofu"
-        subprocess.run(["micromamba", "create", "-yq", "--prefix", tmp_path / "tofu", "--channel", "conda-forge", "opentofu"], check=True)
-        program = tmp_path / "tofu/bin/tofu"
+    program = shutil.which("tofu") or shutil.which("terraform") or install("tofu", tmp_path)
     (tmp_path / "main.tf").write_text(manual("hcl")[0].replace("aws_instance.holdfast", "local.instances"))
     (tmp_path / "instances.tf.json").write_text(json.dumps({"locals": {"instances": INSTANCES}}))
     options = {"cwd": tmp_path, "env": os.environ | {"CHECKPOINT_DISABLE": "1"}, "capture_output": True, "text": True}

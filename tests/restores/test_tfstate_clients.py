@@ -16,6 +16,7 @@ from holdfast_client import Client
 from tests.restores.restored_regions import RestoredRegion
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
+from tests.support.conda_forge import installed
 from tests.support.edge_config import haproxy_config, on_loopback
 from tests.support.local_servers import listens
 from tests.support.plays import run_play
@@ -24,7 +25,7 @@ from tests.support.service import cluster
 from tests.support.service.backups import moment
 from tests.support.service.states import state
 from tests.support.service.two_regions import NAMES, Regions
-from tests.support.tfstate_project import MANUAL_URL, NAME, URL, installed, manual
+from tests.support.tfstate_project import MANUAL_URL, NAME, URL, manual
 from tests.support.tfstate_steps import Steps, failed
 from tests.support.waiting import wait_for
 

@@ -1,17 +1,15 @@
 """The real osv-scanner, and an offline database of made-up advisories."""
 
 import json
-import shutil
-import subprocess
 import zipfile
 from pathlib import Path
+
+from tests.support.conda_forge import install
 
 
 def install_scanner(place: Path) -> str:
     """Install osv-scanner and return its path."""
-    assert shutil.which("micromamba"), "put micromamba on PATH: it installs osv-scanner"
-    subprocess.run(["micromamba", "create", "-yq", "--prefix", place / "osv", "--channel", "conda-forge", "osv-scanner=2.2.2"], check=True)
-    return str(place / "osv/bin/osv-scanner")
+    return install("osv-scanner", place, "2.2.2")
 
 
 def write_database(place: Path, fixed_in: dict[str, str | None]) -> str:

@@ -38,17 +38,6 @@ def manual(language: str) -> list[str]:
     return re.findall(rf"(?s)```{language}\n(.*?)```", page.read_text())
 
 
-def installed(name: str, prefix: Path) -> str:
-    if found := shutil.which(name):
-        return found
-    assert shutil.which("micromamba"), f"put {name} on PATH, or micromamba, which installs it"
-    package = "opentofu" if name == "tofu" else name
-    subprocess.run(
-        ["micromamba", "create", "-yq", "--prefix", prefix / name, "--override-channels", "-c", "conda-forge", package], check=True
-    )
-    return str(prefix / name / "bin" / name)
-
-
 @contextlib.contextmanager
 def proxy(handler, **attributes):
     with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:

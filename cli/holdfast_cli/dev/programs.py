@@ -91,12 +91,17 @@ def prepare_syslog_ng(report: Report) -> list[str]:
     return [str(paths.VENV / "bin/syslog-ng"), f"--module-path={module.parent}"]
 
 
+def conda_forge_command(package: str, prefix: Path) -> list[str]:
+    """The command that installs a package into a new environment, ignoring the user's own channels."""
+    return ["micromamba", "create", "-yq", f"--prefix={prefix}", "--override-channels", "-c", "conda-forge", package]
+
+
 def _s3_server(report: Report) -> None:
     """Install conda-forge's rclone, because Debian's is too old to serve S3. Without micromamba, its tests are skipped."""
     prefix = paths.VENV / "rclone"
     if shutil.which("micromamba") and not (prefix / "bin/rclone").exists():
         shutil.rmtree(prefix, ignore_errors=True)  # left by an interrupted installation
-        command = ["micromamba", "create", "-yq", f"--prefix={prefix}", "--override-channels", "-c", "conda-forge", "rclone=1.73"]
+        command = conda_forge_command("rclone=1.73", prefix)
         report.command(command, cause="rclone could not be installed from conda-forge")
 
 

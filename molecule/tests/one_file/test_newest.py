@@ -10,6 +10,7 @@ import tomllib
 import pytest
 
 from tests.support import ROOT
+from tests.support.conda_forge import install
 from tests.support.lab.clients import USERS_ENVIRONMENT
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
@@ -27,10 +28,7 @@ def run(*command, **options) -> str:
 @pytest.fixture
 def installed(tmp_path):
     """The bin folder of an environment that has only the wheel and its dependencies."""
-    if not (python := shutil.which(f"python{PYTHON}")):
-        assert shutil.which("micromamba"), f"put python{PYTHON} on PATH, or micromamba, which installs it"
-        run("micromamba", "create", "--yes", "--quiet", "--prefix", tmp_path / "python", "--channel", "conda-forge", f"python={PYTHON}")
-        python = tmp_path / "python/bin/python"
+    python = shutil.which(f"python{PYTHON}") or install("python", tmp_path, PYTHON)
     run(sys.executable, "-m", "pip", "wheel", "--quiet", "--no-deps", "--no-build-isolation", "--wheel-dir", tmp_path, ROOT)
     run(python, "-m", "venv", tmp_path / "venv")
     run(tmp_path / "venv/bin/pip", "install", "--quiet", "--no-compile", *tmp_path.glob("*.whl"))

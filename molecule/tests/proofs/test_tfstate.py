@@ -11,13 +11,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.support.conda_forge import installed
 from tests.support.lab.access import PORTS, Lab
 from tests.support.lab.applications import lab_dns
 from tests.support.lab.backed_up import back_up, take_restore_point
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.regions import runbook, start_hosts, switch_to
 from tests.support.programs import succeeded
-from tests.support.tfstate_project import NAME, installed
+from tests.support.tfstate_project import NAME
 from tests.support.tfstate_steps import Steps
 from tests.support.waiting import wait_on_lab
 
