@@ -23,3 +23,4 @@ def test_the_reference_reflects_argument_specs_and_playbook_defaults(tmp_path):
     assert "| `edge_cp_port` | int | `443` | \\<a\\|b> |\n" in other
     assert "`edge_ap_port`" in derived and "`edge_maxconn`" in derived
     assert "| `region_status` | region | `observe` |" in outputs
+    assert "`safeguards_wait_seconds`" in other and "safeguards_" not in derived + outputs, "the role is internal"

@@ -83,16 +83,18 @@ def runbook_arguments() -> Names:
 
 def variables() -> Names:
     """Yield the public Ansible names, such as entry points and variables. Role variables are listed without the role's prefix."""
+    from holdfast_cli.dev.role_variables import is_internal, public_options, public_outputs
+
     for path in ROOT.glob("roles/[!_]*/meta/argument_specs.yml"):
         role = path.parents[1]
         for entry_point, spec in load(path)["argument_specs"].items():
-            if (role / f"tasks/{entry_point}.yml").exists():
+            if (role / f"tasks/{entry_point}.yml").exists() and not is_internal(spec):
                 yield f"role {role.name} entry points", [entry_point]
-            for name, option in spec.get("options", {}).items():
+            for name, option in public_options(spec).items():
                 short = name.removeprefix(f"{role.name}_")
                 yield f"role {role.name}", [short, *(f"{short}.{key}" for key in option.get("options", ()))]
     for path in ROOT.glob("roles/*/meta/outputs.yml"):
-        yield "role outputs", load(path)
+        yield "role outputs", public_outputs(path.parents[1])
     for path in ROOT.glob("playbooks/group_vars/*.yml"):
         yield "inventory", load(path)
 

@@ -17,6 +17,9 @@ Generated from `roles/*/meta` by `python cli/holdfast_cli/dev/role_variables.py`
 Set a variable anywhere in your inventory, and run `holdfast-deploy site`. Most deployments need only the [main settings](#main-settings).
 [Other settings](#other-settings) are for tuning, and the playbooks fill in the [derived variables](#derived-variables).
 Roles return their results in [outputs](#outputs).
+
+An entry point whose `short_description` in `meta/argument_specs.yml` starts with `Internal.` is for Holdfast's own
+playbooks, and may change in any release. This page omits its arguments and outputs.
 """
 DERIVED = """
 ## Derived variables
@@ -76,7 +79,29 @@ TUNABLE = {
 #: Variables to list as derived even though no play sets them: a role or the command line sets them for one run.
 PER_RUN = {"docker_engine_reached", "drill_zone", "evidence_fault", "evidence_measured", "images_refresh", "upkeep_succeeded"}
 PER_RUN |= {"network_ssh_timeout_seconds"}
+#: Settings for operators that only internal entry points read.
+ALWAYS_PUBLIC = {"safeguards_wait_seconds"}
 Options = dict[str, dict[str, Any]]
+
+
+def read_entry_points(role: Path) -> dict[str, dict[str, Any]]:
+    return dict(yaml.load((role / "meta/argument_specs.yml").read_text(), yaml.CSafeLoader)["argument_specs"])
+
+
+def is_internal(entry_point: dict[str, Any]) -> bool:
+    """The mark is part of the description, because ansible-lint accepts no extra key in an argument spec."""
+    return str(entry_point.get("short_description")).startswith("Internal.")
+
+
+def public_options(entry_point: dict[str, Any]) -> Options:
+    options = entry_point.get("options", {})
+    return {name: options[name] for name in options if name in ALWAYS_PUBLIC or not is_internal(entry_point)}
+
+
+def public_outputs(role: Path) -> Options:
+    internal = {name for name, entry_point in read_entry_points(role).items() if is_internal(entry_point)}
+    outputs = yaml.safe_load((role / "meta/outputs.yml").read_text())
+    return {name: output for name, output in outputs.items() if output["from"] not in internal}
 
 
 def cell(text: str) -> str:
@@ -125,17 +150,17 @@ def table(heading: str, options: Options, default_column: bool = True) -> str:
 
 
 def role_options(role: Path, overrides: dict[str, Any], production: dict[str, Any]) -> Options:
-    """Return the role's variables with the playbooks' defaults.
+    """Return the role's public variables with the playbooks' defaults.
 
     Omits variables that are only arguments of an entry point other than main.
     """
-    entry_points = yaml.safe_load((role / "meta/argument_specs.yml").read_text())["argument_specs"]
+    entry_points = read_entry_points(role)
     defaults = role / "defaults/main.yml"
     names = set(yaml.safe_load(defaults.read_text()) or ()) if defaults.exists() else set()
     names |= overrides.keys() | set(entry_points.get("main", {}).get("options", ()))
     options: Options = {}
     for entry_point in entry_points.values():
-        options |= {name: dict(option) for name, option in entry_point.get("options", {}).items() if name in names - options.keys()}
+        options |= {name: dict(option) for name, option in public_options(entry_point).items() if name in names - options.keys()}
     for name, option in options.items():
         if name in overrides:
             option["default"] = overrides[name]
@@ -146,7 +171,7 @@ def role_options(role: Path, overrides: dict[str, Any], production: dict[str, An
 
 def output_rows(root: Path) -> Iterator[str]:
     for file in sorted(root.glob("roles/*/meta/outputs.yml")):
-        for name, output in yaml.safe_load(file.read_text()).items():
+        for name, output in public_outputs(file.parents[1]).items():
             yield f"| `{name}` | {file.parents[1].name} | `{output['from']}` | {cell(output['description'])} |\n"
 
 

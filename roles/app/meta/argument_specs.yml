@@ -195,5 +195,9 @@ argument_specs:
   ready: *main
   verify: *main
   leases: *main
-  tokens: *main
-  tokens_preflight: *main
+  tokens:
+    <<: *main
+    short_description: Internal. Apply only the tokens to the deployed containers
+  tokens_preflight:
+    <<: *main
+    short_description: Internal. Validate the tokens

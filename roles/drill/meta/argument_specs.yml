@@ -180,5 +180,9 @@ argument_specs:
   zone_down: *main
   zone_measure: *main
   zone_up: *main
-  standby: *main
-  remove_keys: *main
+  standby:
+    <<: *main
+    short_description: Internal. Refuse a region drill unless the standby could take over
+  remove_keys:
+    <<: *main
+    short_description: Internal. Delete the keys that probes have written

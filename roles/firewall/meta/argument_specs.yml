@@ -68,7 +68,7 @@ argument_specs:
   cut_link: *main
   rejoin: *main
   persist:
-    short_description: Remove the time limit of an isolation, or fail if it has already ended
+    short_description: Internal. Remove the time limit of an isolation, or fail if it has already ended
     options: {}
   compare:
     short_description: Internal. Refuse rules that would cut off clients, services or other software

@@ -211,7 +211,7 @@ argument_specs:
         default: {}
         description: Renew the silence while the runbook engine keeps `heartbeat_file` fresh, for at most `limit_seconds`.
   expire:
-    short_description: Expires the silences that drills have left. Only warns if no monitor responds
+    short_description: Internal. Expires the silences that drills have left. Only warns if no monitor responds
     options:
       monitoring_asked: *asked
       monitoring_password: *password

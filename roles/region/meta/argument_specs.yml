@@ -154,5 +154,5 @@ argument_specs:
         default: "{{ redis_node_advertise_address | default('') }}"
         description: This host's address as the other region reaches it; empty for the address of its nodes.
   claimed:
-    short_description: Wait until the agents have claimed the witness for this region
+    short_description: Internal. Wait until the agents have claimed the witness for this region
     options: *takeover

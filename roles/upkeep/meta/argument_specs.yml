@@ -77,7 +77,7 @@ argument_specs:
   back: *main
   done: *main
   remaining:
-    short_description: Fail unless a quorum, an edge, a name server and a source of leases remain
+    short_description: Internal. Fail unless a quorum, an edge, a name server and a source of leases remain
     options:
       upkeep_regions: *regions
       upkeep_outages:
@@ -106,6 +106,6 @@ argument_specs:
         default: false
         description: Set by `holdfast-deploy upkeep` in its last step, to record its success.
   boot:
-    short_description: Drain the host at shutdown; at boot, repair the logs and wait for the clock
+    short_description: Internal. Drain the host at shutdown; at boot, repair the logs and wait for the clock
     options:
       upkeep_names_seconds: *names_seconds
