@@ -3,9 +3,10 @@
 from dataclasses import replace
 
 import pytest
+import yaml
 from holdfast.server.routes import ALL, ViewRoute
 from holdfast.settings import DECLARED, Setting
-from holdfast_cli.dev.declarations import generate
+from holdfast_cli.dev.declarations import WIDTH, generate, option_text
 
 from tests.support import ROOT
 
@@ -18,6 +19,14 @@ def outdated(settings=(), routes=()):
 
 def test_the_generated_parts_are_current():
     assert not outdated(), "run: PYTHONPATH=cli python -m holdfast_cli.dev.declarations"
+
+
+@pytest.mark.parametrize("repeats", [1, 4, 20])
+def test_an_option_fits_the_width_and_keeps_its_values(repeats):
+    spec = {"choices": ["on", "off"], "description": " ".join(["AP: a zone's read-only #1"] * repeats)}
+    text = option_text("app_example", spec)
+    assert yaml.safe_load(text) == {"app_example": spec}
+    assert max(map(len, text.splitlines())) <= WIDTH and "[" not in text
 
 
 def test_a_new_variable_reaches_role_app():

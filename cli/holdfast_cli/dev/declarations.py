@@ -3,6 +3,7 @@
 Run it after editing settings.py, server/routes.py or docs/settings.md: `PYTHONPATH=cli python -m holdfast_cli.dev.declarations`.
 """
 
+import math
 import re
 import textwrap
 from collections.abc import Collection, Sequence
@@ -17,6 +18,7 @@ from holdfast_ops.rollout.app_version import ALWAYS_RECORDED
 from . import role_variables
 
 PAGE = "docs/settings.md"
+WIDTH = 120
 BLOCK = re.compile(r"(BEGIN generated.*\n)(?s:.*?)(?=^.*END generated)", re.M)
 #: Settings that app/compose.yaml sets by hand, or that only the failover agent reads.
 NOT_FROM_ENV_FILE = ("DATA_FORMAT", "TRUSTED_PROXY_COUNT", "FAILOVER_")
@@ -36,6 +38,17 @@ def description(setting: Setting, page: str) -> str:
 def argument_spec(setting: Setting) -> dict[str, Any]:
     choices = {"choices": list(setting.allowed)} if isinstance(setting.default, str) and setting.allowed else {}
     return {"type": type(setting.default).__name__, "default": setting.default, **choices, **setting.spec}
+
+
+def option_text(variable: str, spec: dict[str, Any]) -> str:
+    """The option's lines in argument_specs.yml. `spec` ends with the description, which is folded if it is too long."""
+    # PyYAML breaks a line only after it has passed the width, so it cannot do the folding.
+    text = yaml.dump({variable: spec}, Dumper=Dumper, sort_keys=False, width=math.inf)
+    *lines, last = textwrap.indent(text, " " * 6).splitlines()
+    if len(last) > WIDTH:
+        folded = textwrap.fill(spec["description"], WIDTH - 10, break_long_words=False, break_on_hyphens=False)
+        last = textwrap.indent(f"description: >-\n{textwrap.indent(folded, '  ')}", " " * 8)
+    return "\n".join([*lines, last, ""])
 
 
 def environment_line(setting: Setting) -> str:
@@ -65,7 +78,7 @@ def generate(root: Path, settings: Collection[Setting], declared: Sequence[route
     meanings = {setting.name: description(setting, page) for setting in settings}
     specs = {setting.variable: argument_spec(setting) | {"description": meanings[setting.name]} for setting in settings if setting.variable}
     defaults = {variable: spec["default"] for variable, spec in specs.items()}
-    options = textwrap.indent(yaml.dump(specs, Dumper=Dumper, sort_keys=False, width=130), " " * 6)
+    options = "".join(option_text(variable, spec) for variable, spec in specs.items())
     lines = {setting.name: environment_line(setting) for setting in settings if setting.variable and setting.versioned}
     # The order is hashed too, so it must not depend on the order of the declarations.
     order = [*ALWAYS_RECORDED, *sorted(lines.keys() - ALWAYS_RECORDED, reverse=True)]
@@ -86,10 +99,10 @@ def generate(root: Path, settings: Collection[Setting], declared: Sequence[route
 
 
 class Dumper(yaml.SafeDumper):
-    """Writes lists on one line, because yamllint rejects PyYAML's indentation of them."""
+    """Indents lists below their key, as yamllint requires."""
 
-    def represent_sequence(self, tag: str, sequence: Any, flow_style: bool | None = None) -> yaml.SequenceNode:
-        return super().represent_sequence(tag, sequence, flow_style=True)
+    def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
+        super().increase_indent(flow, indentless=False)
 
 
 if __name__ == "__main__":

@@ -84,7 +84,8 @@ argument_specs:
       app_network_timeout_seconds:
         type: float
         default: 1.0
-        description: The total time that a request may wait for nodes. Use several times the slowest round trip between zones.
+        description: >-
+          The total time that a request may wait for nodes. Use several times the slowest round trip between zones.
       app_max_clock_drift_ms:
         type: int
         default: 500
@@ -92,8 +93,9 @@ argument_specs:
       app_expiry_grace_seconds:
         type: int
         default: 1800
-        description: How long expired keys take memory while all nodes and replicas are up to date, at most `TOMBSTONE_GRACE_SEC`. The inventory
-          accepts 1200 to 86400, because a recovery merges backups up to 15 minutes apart.
+        description: >-
+          How long expired keys take memory while all nodes and replicas are up to date, at most `TOMBSTONE_GRACE_SEC`.
+          The inventory accepts 1200 to 86400, because a recovery merges backups up to 15 minutes apart.
       app_max_staleness_ms:
         type: int
         default: 5000
@@ -105,7 +107,11 @@ argument_specs:
       app_log_level:
         type: str
         default: INFO
-        choices: [DEBUG, INFO, WARNING, ERROR]
+        choices:
+          - DEBUG
+          - INFO
+          - WARNING
+          - ERROR
         description: The minimum level of the operational log. The audit log is always on.
       app_circuit_breaker_threshold:
         type: int
@@ -118,12 +124,14 @@ argument_specs:
       app_rate_limits:
         type: str
         default: 1000 per hour;100 per minute
-        description: The rate limit of each address without a valid token, and of tokens that have no other limit; or `unlimited`.
+        description: >-
+          The rate limit of each address without a valid token, and of tokens that have no other limit; or `unlimited`.
       app_workers:
         type: int
         default: 1
-        description: Worker processes per instance, up to 32; one per core gives the most throughput. Allow a core of `app_cpus` and 128 MiB
-          of `app_memory_limit` for each.
+        description: >-
+          Worker processes per instance, up to 32; one per core gives the most throughput. Allow a core of `app_cpus`
+          and 128 MiB of `app_memory_limit` for each.
       app_drain_seconds:
         type: int
         default: 5
@@ -135,12 +143,15 @@ argument_specs:
       app_outbox_max_bytes:
         type: int
         default: 268435456
-        description: The maximum size of a node's queue of AP writes for other zones, as Redis estimates it; at most a quarter of `maxmemory`.
-          A zone that falls further behind needs a full merge.
+        description: >-
+          The maximum size of a node's queue of AP writes for other zones, as Redis estimates it; at most a quarter of
+          `maxmemory`. A zone that falls further behind needs a full merge.
       app_tfstate:
         type: bool
         default: false
-        description: Whether CP mode serves the state backend for OpenTofu and Terraform. While it does, images without the backend are refused.
+        description: >-
+          Whether CP mode serves the state backend for OpenTofu and Terraform. While it does, images without the backend
+          are refused.
       app_failover_detection_seconds:
         type: int
         default: 6
