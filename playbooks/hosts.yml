@@ -48,13 +48,8 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Create the CA
-      ansible.builtin.import_role: {name: pki, tasks_from: ca}
-      run_once: true
-
-    - name: Create the edges' key for ACME
-      ansible.builtin.include_role: {name: acme, tasks_from: key, apply: {run_once: true, tags: [pki]}}
-      when: acme_names | length > 0
+    - name: Create the keys on the control machine
+      ansible.builtin.import_tasks: tasks/create_keys.yml
 
 - name: Configure the OS and prepare the firewall
   hosts: zones:operations

@@ -107,67 +107,14 @@
         that: load_balancer_drain_seconds | string is match('[0-9]+$')
         fail_msg: "load_balancer_drain_seconds is {{ load_balancer_drain_seconds }}. Use whole seconds without a unit, such as 90."
         quiet: true
-    - name: Check the certificate distributors
-      ansible.builtin.assert:
-        that: certificate_distributors | difference(pki_hosts) | length == 0
-        fail_msg: "certificate_distributors has {{ certificate_distributors | difference(pki_hosts) | join(', ') }}. List hosts of zones or operations."
-        quiet: true
-    - name: Check that every service gets a certificate
-      ansible.builtin.assert:
-        that: certificates_hidden | length == 0
-        fail_msg: >-
-          {{ inventory_hostname }} would get no certificate for {{ certificates_hidden | join(', ') }}. If a host is in both zones and operations, and
-          the inventory sets pki_certificates for both groups, one list overrides the other. Remove pki_certificates, pki_roles, pki_endpoints and
-          firewall_openings from both groups: their defaults cover such a host.
-        quiet: true
-      vars:
-        certificates_hidden: >-
-          {{ ((['redis_node', 'app', 'edge'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []))
-             | difference(pki_certificates | map(attribute='name')) }}
-    - name: Check that the name servers can answer ACME challenges
-      ansible.builtin.assert:
-        that:
-          - public_domain != '' and acme_host in certificate_distributors
-          - hostvars[acme_host].dns_failover_provider | default('gdnsd') == 'gdnsd'
-          - hostvars[acme_host].dns_failover_name_servers[0].address == hostvars[acme_host].dns_failover_public_address
-        fail_msg: >-
-          acme_directory_url needs public_domain and Holdfast's own name servers (dns_failover_provider gdnsd). The first host of name_servers must be
-          first in dns_failover_name_servers, and be in certificate_distributors. Otherwise clear acme_directory_url, and use edge_certificate_file.
-        quiet: true
-      when: acme_names | length > 0
-    - name: Run preflight checks for acme
-      ansible.builtin.include_role: {name: acme, tasks_from: preflight}
-      when: acme_names | length > 0
+    - name: Check the certificate settings
+      ansible.builtin.import_tasks: tasks/check_certificates.yml
     - name: Check that the checkout is current
       ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
     - name: Run preflight checks for baseline
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
-    # --limit may select only new hosts, so compare their architecture with that of the operations host, which builds the images. If only the operations host is
-    # selected, compare it with a zone host, which runs them.
-    - name: Read the CPU architecture of a host outside the limit
-      ansible.builtin.command: uname --machine
-      delegate_to: "{{ item }}"
-      loop: "{{ ((groups.operations + groups.zones) | reject('in', ansible_play_hosts_all) | list)[:1] }}"
-      when:
-        - inventory_hostname == ansible_play_hosts[0]
-        - item in groups.operations or ansible_play_hosts | difference(groups.operations) | length == 0
-      register: architectures_outside
-      changed_when: false
-      check_mode: false
-      ignore_unreachable: true
-      any_errors_fatal: false  # or an unreachable host would end the run despite ignore_unreachable, as it would with run_once
-    - name: Check that all hosts have the same CPU architecture
-      ansible.builtin.assert:
-        that: architectures.values() | unique | length == 1
-        fail_msg: >-
-          The hosts' CPU architectures differ: {{ architectures | dictsort(by='value') | map('join', '=') | join(', ') }}. All hosts run the images that
-          {{ groups.operations[0] }} builds for its own architecture. Replace the machines that differ.
-        quiet: true
-      vars:
-        architectures: >-
-          {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'machine'])))
-             | combine(architectures_outside.results | selectattr('rc', 'defined') | items2dict(key_name='item', value_name='stdout')) }}
-      run_once: true
+    - name: Check the CPU architectures
+      ansible.builtin.import_tasks: tasks/check_architectures.yml
     - name: Run preflight checks for firewall
       ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
     - name: Compare the service's settings with the deployed ones

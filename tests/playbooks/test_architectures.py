@@ -4,11 +4,9 @@ import json
 import os
 
 import pytest
-import yaml
 
-from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
-from tests.support.plays import LOCAL
+from tests.support.plays import LOCAL, task_file
 from tests.support.programs import write_program
 
 LONG = pytest.mark.long
@@ -34,9 +32,8 @@ def test_hosts_need_one_architecture(tmp_path, arm, limit, down, refused):
         hosts[down] |= {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_ssh_executable": f"{tmp_path}/ssh"}
     groups = {"operations": {"hosts": {"ops1": hosts.pop("ops1")}}, "zones": {"hosts": hosts}}
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"children": groups, "vars": LOCAL}}))
-    checks = [task for play in yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text()) for task in play["tasks"]]
     tasks = [{"ansible.builtin.set_fact": {"machine": "{{ cpu }}", "cacheable": True}}]
-    tasks += [task for task in checks if "architectures_outside" in str(task)]
+    tasks += [task_file("check_architectures")]
     tasks += [{"ansible.builtin.debug": {"msg": "continued"}}]
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CPU": "{{ hostvars[item | default('a1')].cpu }}"}
     play = {"hosts": "all", "gather_facts": False, "any_errors_fatal": True, "environment": environment, "tasks": tasks}

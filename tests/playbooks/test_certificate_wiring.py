@@ -12,6 +12,7 @@ from tests.support import ROOT
 from tests.support.host_variables import add_vault, resolve
 from tests.support.init_arguments import STANDBY, ZONES, arguments
 from tests.support.loaded_ansible import playbook
+from tests.support.plays import HERE, LOCAL, task_file
 from tests.support.programs import succeeded
 
 ACME = {"acme_directory_url": "https://127.0.0.1:1/directory", "acme_accepts_terms": True}
@@ -35,11 +36,10 @@ def test_the_renewal_port_stays_open_when_firewall_openings_is_overridden(tmp_pa
 
 def prepare_acme(place: Path, prod: Path, **given):
     """Run the tasks of preflight.yml and hosts.yml that concern ACME and need no host."""
-    [checks] = [play for play in yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text()) if play["name"] == "Check all hosts"]
-    [ca] = [play for play in yaml.safe_load((ROOT / "playbooks/hosts.yml").read_text()) if play["name"] == "Create the private CA"]
-    tasks = [task for task in checks["tasks"] if "acme" in task["name"].lower() or "distributors" in task["name"]]
+    play = {"hosts": "zones:operations", "gather_facts": False, "any_errors_fatal": True, "vars": LOCAL | HERE}
+    tasks = [task_file("check_certificates"), task_file("create_keys")]
     (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
-    (place / "play.yml").write_text(yaml.safe_dump([ca | {"tasks": tasks + ca["tasks"], "any_errors_fatal": True}]))
+    (place / "play.yml").write_text(yaml.safe_dump([play | {"tasks": tasks}]))
     return playbook(place / "play.yml", "-i", prod, "-e", json.dumps(ACME | given))
 
 

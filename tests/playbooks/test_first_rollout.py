@@ -10,8 +10,8 @@ from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 from tests.support.plays import LOCAL
 
-PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
-NODES, SERVICE = (PLAYS[name] for name in ("Deploy the Redis nodes", "Deploy the app instances and edges"))
+PLAYS = yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())
+SERIAL = {used["role"]: play["serial"] for play in PLAYS for used in play.get("roles", ())}
 #: The value of redis_node_unused on a new, a serving and an unreachable host. None means that the fact is not set.
 NEW, SERVES, SILENT = {"unused": True}, {"unused": False}, {"unused": None}
 
@@ -22,7 +22,7 @@ def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
     observe = {"ansible.builtin.set_fact": {"redis_node_unused": "{{ unused }}"}, "when": "unused is not none"}
     shown = {"ansible.builtin.debug": {"msg": "BATCH {{ ansible_play_batch | length }}"}, "run_once": True}
     common = {"hosts": "zones", "gather_facts": False}
-    both = [common | {"tasks": [observe]}, common | {"serial": NODES["serial"], "tasks": [shown]}]
+    both = [common | {"tasks": [observe]}, common | {"serial": SERIAL["redis_node"], "tasks": [shown]}]
     (place / "play.yml").write_text(json.dumps(both))
     done = playbook("-i", place / "hosts.json", place / "play.yml", *arguments)
     assert "BATCH" in done.stdout, done.stdout + done.stderr
@@ -30,7 +30,7 @@ def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
 
 
 def test_nodes_and_app_instances_use_the_same_batch_size():
-    assert NODES["serial"] == SERVICE["serial"]
+    assert SERIAL["redis_node"] == SERIAL["app"] == SERIAL["edge"]
 
 
 @pytest.mark.parametrize(

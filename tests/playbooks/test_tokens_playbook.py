@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -16,7 +15,7 @@ from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 from tests.support.plays import LOCAL
 from tests.support.programs import succeeded
-from tests.support.role_modules import copy_common
+from tests.support.role_modules import copy_common, copy_role, use_host_root
 from tests.support.stubs import Reply, Stub
 from tests.support.waiting import wait_for
 
@@ -47,13 +46,12 @@ class Deployment:
     def __init__(self, place, port, hosts):
         self.place, self.port = place, port
         self.hosts = {name: {"zone": name, "address": "127.0.0.1"} for name in hosts}
-        shutil.copytree(ROOT / "roles/app", role := place / "roles/app")
+        copy_role(place, "app", skip=("install", "run"))
         copy_common(place / "roles")
-        module = role / "library/app_tokens.py"
-        module.write_text(module.read_text().replace('Path("/', 'Path(os.environ["HOST_ROOT"], "'))
-        for name in ("preflight", "install", "configure", "run"):  # their other tasks need Docker or root
-            file = role / f"tasks/{name}.yml"
-            file.write_text(yaml.dump([task for task in yaml.safe_load(file.read_text()) if "tokens" in task["name"]]))
+        use_host_root(place / "roles/app/library/app_tokens.py")
+        # The other tasks of these steps need Docker or root.
+        for step, part in {"preflight": "tokens_preflight", "configure": "token_file"}.items():
+            (place / f"roles/app/tasks/{step}.yml").write_text(f"- ansible.builtin.import_tasks: {part}.yml")
         for name in ("group_vars", "_lock.yml", "_unlock.yml"):
             (place / name).symlink_to(ROOT / "playbooks" / name)
         Stub(place / "docker", {"ps *": lambda call: Reply(code=int(Path(call.env["HOST_ROOT"], "broken").exists()))})

@@ -1,20 +1,19 @@
 """The given_pem lookup accepts common certificate and key files, suggests a conversion for the rest, and never leaks a key."""
 
 import os
-import re
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import lookup_loader
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from tests.support import ROOT
 from tests.support.authority import Authority, Given, pem
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
+from tests.support.role_modules import copy_role
 
 NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))
@@ -171,15 +170,14 @@ def test_a_file_with_the_wrong_content_gets_a_specific_error(bundle_files, tmp_p
     assert expected in lookup(tmp_path / "x", want="faults", beside=part)
 
 
-# The tasks that copy a certificate or key: role, task file, task name, and the variable with the source path.
-COPY_TASKS = [
-    ("edge", "given_certificate", "Write the custom certificate", "edge_certificate_file"),
-    ("edge", "given_certificate", "Write the custom certificate's key", "edge_key_file"),
-    ("baseline", "configure", "Write the extra CA certificates", "baseline_extra_ca_certificates"),
-    ("images", "build", "Write the extra CA certificates for the build", "images_extra_ca_certificates"),
-    ("docker_engine", "configure", "Write the registry's CA certificate", "docker_engine_registry_ca_file"),
-    ("dns_failover", "authority", "Install the edges' CA certificate", "dns_failover_ca_file"),
-    ("pki", "trust", "Write the CA's certificate for each service", "pki_ca_file"),
+# The task files that copy a certificate: role, task file, the variable with the source path, and the destination.
+COPIES = [
+    ("edge", "given_certificate", "edge_certificate_file", "etc/holdfast/edge/given/tls.crt"),
+    ("baseline", "extra_ca", "baseline_extra_ca_certificates", "usr/local/share/ca-certificates/holdfast-extra.crt"),
+    ("images", "extra_ca", "images_extra_ca_certificates", "build/extra_ca.pem"),
+    ("docker_engine", "registry_access", "docker_engine_registry_ca_file", "etc/docker/certs.d/127.0.0.1/ca.crt"),
+    ("dns_failover", "authority", "dns_failover_ca_file", "etc/holdfast/dns_failover/ca.pem"),
+    ("pki", "trust", "pki_ca_file", "etc/holdfast/tls/edge/ca.pem"),
 ]
 
 
@@ -187,26 +185,26 @@ COPY_TASKS = [
 def test_no_private_key_is_logged_or_written_to_a_public_file(bundle_files, tmp_path, strategy):
     """Worst case: -vvv, --diff and one file with both certificate and key. The tasks are real, apart from their destination."""
     (tmp_path / "both.pem").write_text(pem(bundle_files.certificate) + pem(bundle_files.intermediate.certificate) + pem(bundle_files.key))
-    (tmp_path / "out").mkdir()
-    tasks, variables = [], {"dns_failover_provider": "gdnsd", "pki_certificates": [{"name": "edge"}]}
-    for role, file, name, variable in COPY_TASKS:
-        found = yaml.safe_load((ROOT / f"roles/{role}/tasks/{file}.yml").read_text())
-        [task] = [each for each in found if each["name"] == name]
-        place = {"dest": str(tmp_path / f"out/{variable}")}
-        copied = {part: value for part, value in task["ansible.builtin.copy"].items() if part not in ("owner", "group")} | place
-        tasks.append({part: value for part, value in task.items() if part != "notify"} | {"ansible.builtin.copy": copied})
-        variables |= {variable: str(tmp_path / "both.pem")}
-        vars_file = ROOT / f"roles/{role}/vars/main.yml"
-        variables |= yaml.safe_load(vars_file.read_text()) if vars_file.exists() else {}
-    (tmp_path / "vars.yml").write_text(yaml.safe_dump(variables))
-    done = run_play(tmp_path, {"tasks": tasks}, "-e", f"@{tmp_path}/vars.yml", "--diff", "-vvv", ANSIBLE_STRATEGY=strategy)
+    variables = {
+        "dns_failover_provider": "gdnsd",
+        "docker_engine_registry_address": "127.0.0.1",
+        "docker_engine_registry_password": "a password",
+        "edge_key_file": str(tmp_path / "both.pem"),
+        "images_build_directory": str(tmp_path / "build"),
+        "pki_certificates": [{"name": "edge"}],
+    }
+    for role, _, variable, destination in COPIES:
+        copy_role(tmp_path, role, moved=("/etc/", "/usr/local/", "/root/"))
+        (tmp_path / destination).parent.mkdir(parents=True)
+        variables[variable] = str(tmp_path / "both.pem")
+    play = {"tasks": [entry_point(role, file) for role, file, *_ in COPIES]}
+    done = run_play(tmp_path, play, "--diff", "-vvv", variables=variables, ANSIBLE_STRATEGY=strategy)
     assert done.returncode == 0, done.stdout[-3000:]
     secret = [line for line in pem(bundle_files.key).splitlines() if "-----" not in line]
     shown = done.stdout + done.stderr
     assert "BEGIN CERTIFICATE" in shown, "control: public content does appear in the output"
     assert "PRIVATE KEY" not in shown and not [line for line in secret if line in shown]
-    files = {path.name: path for path in (tmp_path / "out").iterdir()}
-    assert set(files) == {variable for *_, variable in COPY_TASKS}
-    with_a_key = {name: path.stat().st_mode & 0o777 for name, path in files.items() if "PRIVATE KEY" in path.read_text()}
-    assert with_a_key == {"edge_key_file": 0o400}
-    assert all(re.match("-----BEGIN CERTIFICATE", path.read_text()) for name, path in files.items() if name != "edge_key_file")
+    files = [path for top in ("etc", "usr", "root", "build") for path in (tmp_path / top).rglob("*") if path.is_file()]
+    with_a_key = {path: path.stat().st_mode & 0o777 for path in files if "PRIVATE KEY" in path.read_text()}
+    assert with_a_key == {tmp_path / "etc/holdfast/edge/given/tls.key": 0o400}
+    assert all((tmp_path / destination).read_text().startswith("-----BEGIN CERTIFICATE") for *_, destination in COPIES)

@@ -19,7 +19,7 @@ PINNED = {"ansible_connection": "local", "ansible_become": False, "ansible_pytho
 
 def steps(root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
     """Every play, block, task and handler."""
-    for pattern in ("playbooks/*.yml", "runbooks/*.yml", "roles/*/tasks/*.yml", "roles/*/handlers/*.yml"):
+    for pattern in ("*books/*.yml", "*books/tasks/*.yml", "roles/*/tasks/*.yml", "roles/*/handlers/*.yml"):
         for path in sorted(root.glob(pattern)):
             for step in tasks(load(path)):
                 yield path, step

@@ -61,8 +61,8 @@ def entry_points_exist(root: Path) -> list[str]:
         violations += [
             f"{role.name}: entry point {point} has no task file" for point in points if not (role / f"tasks/{point}.yml").is_file()
         ]
-    for path in sorted([*root.glob("playbooks/*.yml"), *root.glob("runbooks/*.yml")]):
-        for play in load(path):
+    for path in sorted([*root.glob("*books/*.yml"), *root.glob("*books/tasks/*.yml")]):
+        for play in [{"tasks": load(path)}] if path.parent.name == "tasks" else load(path):
             for task in tasks(play.get("tasks")):
                 used = task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") or {}
                 spec = root / "roles" / used.get("name", "") / "meta/argument_specs.yml"

@@ -6,10 +6,9 @@ import socket
 import threading
 
 import pytest
-import yaml
 
 from tests.support import ROOT
-from tests.support.plays import run
+from tests.support.plays import play_calling, run, task_file
 
 
 class Zones:
@@ -21,7 +20,7 @@ class Zones:
         (role / "tasks").mkdir(parents=True)
         facts = {"redis_node_active_regions": "{{ serving }}", "redis_node_new_nodes": "{{ new_nodes }}"}
         (role / "tasks/observe.yml").write_text(json.dumps([{"name": "Stand in", "ansible.builtin.set_fact": facts}]))
-        self.play = yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())[1]
+        self.play = {"hosts": "zones", "tasks": [task_file("detect_active_region")]}
         shown = "ACTIVE {{ inventory_hostname }} {{ region_active | default('as at first') }}"
         self.play["tasks"].append({"name": "Show it", "ansible.builtin.debug": {"msg": shown}})
         self.play["vars"] = {"region_active_at_first": "east"}
@@ -87,8 +86,7 @@ class NameServers:
             "check_point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
-        plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
-        [self.play] = [play for play in plays if play["hosts"] == "name_servers" and play["name"].startswith("2 Preflight")]
+        self.play = play_calling("runbooks/dr_failover.yml", "dns_failover", "check_point")
         del self.play["vars"]
 
     def run(self, **servers):

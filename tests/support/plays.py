@@ -8,6 +8,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
+from tests.support.role_sources import load, tasks
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
@@ -16,6 +17,22 @@ HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playb
 def entry_point(role: str, name: str) -> dict[str, Any]:
     """A task that runs one of a role's task files. It needs only the variables that the file uses."""
     return {"ansible.builtin.import_role": {"name": role, "tasks_from": name, "rolespec_validate": False}}
+
+
+def task_file(name: str) -> dict[str, Any]:
+    """A task that runs a file of playbooks/tasks."""
+    return {"ansible.builtin.import_tasks": str(ROOT / f"playbooks/tasks/{name}.yml")}
+
+
+def play_calling(file: str, role: str, name: str) -> dict[str, Any]:
+    """The one play in `file` that calls this entry point, for a test of the play's own keywords and conditions."""
+
+    def calls(task: dict[str, Any]) -> bool:
+        used = task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") or {}
+        return (used.get("name"), used.get("tasks_from", "main")) == (role, name)
+
+    [found] = [play for play in load(ROOT / file) if any(map(calls, tasks(play.get("tasks"))))]
+    return found
 
 
 def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any):

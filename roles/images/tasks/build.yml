@@ -28,14 +28,8 @@
   delegate_to: localhost
   become: false
 
-- name: Write the extra CA certificates for the build
-  ansible.builtin.copy:
-    content: "{{ lookup('given_pem', images_extra_ca_certificates) }}"
-    dest: "{{ images_build_directory }}/extra_ca.pem"
-    owner: root
-    group: root
-    mode: "0644"
-  when: images_extra_ca_certificates != ''
+- name: Give the build the extra CA certificates
+  ansible.builtin.import_tasks: extra_ca.yml
 
 - name: Build the image
   community.docker.docker_image_build:
@@ -58,16 +52,8 @@
     loop_var: images_checked
     label: "{{ image.name }}"
 
-- name: Assert that an update keeps the Redis release series
-  ansible.builtin.assert:
-    that: __images_series | unique | length == 1
-    fail_msg: >-
-      The new {{ image.name }} image has Redis {{ __images_series[1] }} instead of {{ __images_series[0] }}. Nodes cannot be rolled back, so it was not
-      pushed. Read Redis's release notes, remove {{ image.name }} from {{ images_lock_file }}, and run holdfast-deploy site -i INVENTORY.
-    quiet: true
-  vars:
-    __images_series: "{{ [__images_contents[images_locked[image.name]], __images_held.stdout] | map('redis_series') | list }}"
-  when: images_locked[image.name] | default('') in __images_contents
+- name: Check the image's Redis release
+  ansible.builtin.import_tasks: check_series.yml
 
 - name: Push the image
   community.docker.docker_image_push:

@@ -13,9 +13,10 @@ from holdfast_ops.rollout import data_format
 from tests.support import ROOT
 from tests.support.containers import redis_cli
 from tests.support.loaded_ansible import playbook
-from tests.support.plays import LOCAL
+from tests.support.plays import LOCAL, entry_point, run_play, task_file
+from tests.support.programs import succeeded
 from tests.support.redis_tasks import running_node
-from tests.support.role_modules import copy_common, load
+from tests.support.role_modules import copy_common, copy_role, load, use_host_root
 from tests.support.stubs import Call, Reply, Stub
 
 EMPTY = {"stored": 1, "deployed": False, "recovering": False}
@@ -87,12 +88,7 @@ CONFIGURE = [
     {"ansible.builtin.assert": {"that": "inventory_hostname != breaks | default('')"}},
     {"ansible.builtin.template": {"src": "app.yaml.j2", "dest": "{{ host_root }}/opt/holdfast/app.yaml"}},
 ]
-[DETECT] = [play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text()) if play["name"] == "Detect the data format"]
-[PLACEHOLDER] = [
-    task["ansible.builtin.copy"]["content"]
-    for task in yaml.safe_load((ROOT / "roles/docker_engine/tasks/compose_project.yml").read_text())
-    if task["name"] == "Create placeholder Compose files"
-]
+DETECT = {"hosts": "zones", "gather_facts": False, "any_errors_fatal": True, "tasks": [task_file("detect_data_format")]}
 
 
 class Deployment:
@@ -102,20 +98,23 @@ class Deployment:
             shutil.copytree(ROOT / "roles" / role, place / "roles" / role)
         copy_common(place / "roles")
         for module in place.glob("roles/*/library/data_format_host.py"):
-            module.write_text(module.read_text().replace('Path("/', 'Path(os.environ["HOST_ROOT"], "'))
+            use_host_root(module)
         version = place / "roles/app/tasks/version.yml"
-        version.write_text(version.read_text().replace("cat /", "cat {{ host_root }}/"))
+        version.write_text(json.dumps(yaml.safe_load(version.read_text())).replace("cat /", "cat {{ host_root }}/"))
         (place / "roles/app/tasks/main.yml").write_text(json.dumps(CONFIGURE))
         for entry in ("app/tasks/ready", "drill/tasks/credentials", "drill/tasks/client", "region/tasks/recorded"):
             (place / f"roles/{entry}.yml").write_text("[]")
         (place / "runbooks").mkdir()
         (place / "runbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
         Stub(place / "docker", DOCKER)
+        copy_role(place, "edge", skip=("main",))  # in case a runbook that should be refused gets that far
+        copy_role(place, "docker_engine", moved=("/opt/",))
+        project = {"tasks": [entry_point("docker_engine", "compose_project")]}
+        succeeded(run_play(place, project, variables={"docker_engine_compose_files": ["app.yaml"]}))
         self.hosts = {name: {"zone": name, "address": f"192.0.2.{number}"} for number, name in enumerate("abc", 1)}
         for name in self.hosts:
-            for directory in ("opt/holdfast", "etc/holdfast/edge"):
-                (place / name / directory).mkdir(parents=True)
-            (place / name / "opt/holdfast/app.yaml").write_text(PLACEHOLDER)
+            shutil.copytree(place / "opt", place / name / "opt")
+            (place / name / "etc/holdfast/edge").mkdir(parents=True)
             shutil.copy(ROOT / "roles/edge/templates/haproxy.cfg.j2", place / name / "etc/holdfast/edge/haproxy.cfg")
             (place / name / "containers").write_text("app_cp_1 2\napp_replicate 2\nbackup_db_g1 2\nedge \n")
         self.lock.parent.mkdir()
@@ -200,8 +199,10 @@ def test_preflight_refuses_settings_that_were_rolled_back(tmp_path, role):
 @pytest.mark.long
 def test_runbooks_neither_add_nor_remove_the_state_backend(tmp_path):
     def preflight(**given):
-        plays = yaml.safe_load((ROOT / "runbooks/roll_back.yml").read_text())[:3]
-        return hosts.run("roll_back", plays, reason="a test of the rollback", to="bbbbbbbb", **given)
+        plays = yaml.safe_load((ROOT / "runbooks/roll_back.yml").read_text())
+        code, output = hosts.run("roll_back", plays, reason="a test of the rollback", to="bbbbbbbb", **given)
+        assert re.findall(r"PLAY \[(\d \w+)", output)[-1] == "2 Preflight", output[-3000:]
+        return code, output
 
     hosts = Deployment(tmp_path)
     passes(hosts.site())

@@ -9,14 +9,12 @@ import urllib.error
 import urllib.request
 
 import pytest
-import yaml
 from holdfast_ops.rollout import image_updates
 
-from tests.support import ROOT
 from tests.support.local_servers import certificate, create_ca, free_port, listens
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
 from tests.support.programs import succeeded
-from tests.support.role_modules import load
+from tests.support.role_modules import copy_role, load
 from tests.support.role_rendering import render
 from tests.support.stubs import Exec, Stub
 from tests.support.waiting import wait_for
@@ -54,11 +52,10 @@ def test_the_role_rebuilds_redis_only_within_its_release_series(tmp_path, redis,
         "run *@1 *": inspection(),
     }
     Stub(tmp_path / "docker", rules)
-    [guard] = [task for task in yaml.safe_load((ROOT / "roles/images/tasks/build.yml").read_text()) if "ansible.builtin.assert" in task]
     tasks = [
         {"ansible.builtin.import_role": {"name": "images", "tasks_from": "refresh"}},
         {"ansible.builtin.debug": {"msg": "wanted={{ __images_wanted | join(',') }}."}},
-        guard,
+        entry_point("images", "check_series"),
     ]
     given = {
         "images_locked": LOCKED,
@@ -130,12 +127,15 @@ def test_pruning_keeps_recorded_used_and_foreign_images(tmp_path):
         changes = ["image rm --force old", "builder prune --all --force"]
         rules = {"* ls *": "1", "image inspect *": json.dumps(images), "container inspect *": '[{"Image": "used"}]'}
         docker = Stub(tmp_path / "docker", rules | dict.fromkeys(changes, ""))
-        text = (ROOT / "roles/images/tasks/prune.yml").read_text().replace("/etc/docker/registry/config.yml", str(registry.config))
-        tasks = yaml.safe_load(text.replace("/etc/docker/certs.d/{{ images_registry_address }}/ca.crt", str(registry.ca)))
+        copy_role(tmp_path, "images")
+        files = {"registry/config.yml": registry.config, f"certs.d/{registry.address}/ca.crt": registry.ca}
+        for name, target in files.items():
+            (link := tmp_path / "etc/docker" / name).parent.mkdir(parents=True)
+            link.symlink_to(target)
         given = {"images_kept": [named["previous"], named["current"]], "images_registry_is_here": True, "images_lock_file": ""}
         given |= {"images_registry_address": registry.address, "images_registry_username": "u", "images_registry_password": "secret"}
-        environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "ANSIBLE_LIBRARY": f"{ROOT}/roles/images/library"}
-        succeeded(run_play(tmp_path, {"tasks": tasks}, variables=given, **environment))
+        play = {"tasks": [entry_point("images", "prune")]}
+        succeeded(run_play(tmp_path, play, variables=given, PATH=f"{tmp_path}:{os.environ['PATH']}"))
         assert docker.called("* --force*") == changes
         for name, (manifest, layer) in pushed.items():
             statuses = {registry.request("GET", path).status for path in (f"manifests/{manifest}", f"blobs/{layer}")}

@@ -14,7 +14,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.local_servers import free_port
-from tests.support.plays import entry_point, play
+from tests.support.plays import entry_point, play, play_calling
 from tests.support.role_modules import copy_role
 from tests.support.waiting import wait_for
 
@@ -52,10 +52,9 @@ def files(tmp_path_factory) -> Path:
     del hosts["all"]["children"]["monitors"]
     (inventory / "hosts.yml").write_text(yaml.safe_dump(hosts))
     (inventory / "group_vars/all/own.yml").write_text('exporters_monitors: [{name: prometheus.example.net, address: "192.0.2.99"}]\n')
-    last = yaml.safe_load((ROOT / "playbooks/monitoring.yml").read_text())[-1]
     (inventory / "monitoring/prometheus").mkdir(parents=True)
     (inventory / "monitoring/prometheus/rules.yml").write_text("groups: []\n")  # left by an earlier run; must not be parsed as inventory
-    play(place, last, inventory)
+    play(place, play_calling("playbooks/monitoring.yml", "monitoring", "files"), inventory)
     return inventory / "monitoring"
 
 

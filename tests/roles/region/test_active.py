@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.support import ROOT
-from tests.support.plays import run
-from tests.support.role_sources import load
+from tests.support.plays import entry_point, run
+from tests.support.role_modules import copy_role
 
 
 def host(region, voters):
@@ -14,9 +13,9 @@ def host(region, voters):
 
 @pytest.mark.parametrize(("east", "west", "active"), [(2, 1, ["a", "b"]), (1, 0, []), (3, 2, [])], ids=["one", "none", "split brain"])
 def test_exactly_one_region_must_be_active(tmp_path, east, west, active):
-    _observe, *tasks = load(ROOT / "roles/region/tasks/active.yml")
+    copy_role(tmp_path, "region", skip=("observe",))
     show = {"ansible.builtin.debug": {"msg": "ACTIVE {{ inventory_hostname }}"}, "when": "region_is_active"}
     hosts = {"a": host("east", east), "b": host("east", east), "d": host("west", west)}
     # With one fork, east's hosts fail before west's is checked.
-    code, output = run(tmp_path, {"hosts": "zones", "roles": ["_common"], "tasks": [*tasks, show]}, hosts, "--forks=1")
+    code, output = run(tmp_path, {"hosts": "zones", "tasks": [entry_point("region", "active"), show]}, hosts, "--forks=1")
     assert (code, [name for name in hosts if f"ACTIVE {name}" in output]) == (0 if active else 2, active), output

@@ -144,9 +144,9 @@ def test_features_that_init_does_not_configure_only_warn(inventory, tmp_path, gi
     (tmp_path / "runbooks").mkdir()  # use one small runbook, because the shipped ones take seconds to parse
     (tmp_path / "runbooks/README.md").write_text("| it burns | `fire.yml` |\n")
     (tmp_path / "runbooks/fire.yml").write_text("- hosts: all\n")
-    (tmp_path / "playbooks/verify.yml").write_text(json.dumps(yaml.safe_load((ROOT / "playbooks/verify.yml").read_text())[-1:]))
+    shutil.copy(ROOT / "playbooks/verify.yml", tmp_path / "playbooks")
     given = given | {"__verify_items": items, "evidence_directory": str(tmp_path)}
-    done = playbook(tmp_path / "playbooks/verify.yml", "-i", inventory, "-e", json.dumps(given))
+    done = playbook(tmp_path / "playbooks/verify.yml", "-i", inventory, "--limit=localhost", "-e", json.dumps(given))
     assert done.returncode == code, done.stdout + done.stderr
     rows = json.loads((tmp_path / "verify.json").read_text())["items"]
     assert {row["item"]: row["verdict"] for row in rows if row["verdict"] != "PASS"} == dict.fromkeys(

@@ -6,8 +6,9 @@ import pytest
 import yaml
 
 from tests.support import ROOT
-from tests.support.plays import run_play
+from tests.support.plays import entry_point, run_play
 from tests.support.programs import succeeded
+from tests.support.role_modules import copy_role
 from tests.support.stubs import Reply, Stub
 
 
@@ -29,10 +30,11 @@ def docker(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("role", ["edge", "app"])
 def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, docker, role):
-    tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/install.yml").read_text()) if "keep_images" in str(task)]
+    copy_role(tmp_path, role, skip=("compatible", "community.docker.docker_image_pull"))
     given = {"versions_known": [{"images": {role: image(role, digit)}} for digit in "10"], "versions_images": {role: image(role, "3")}}
     given["docker_engine_kept_images"] = yaml.safe_load((ROOT / "playbooks/group_vars/zones.yml").read_text())["docker_engine_kept_images"]
-    succeeded(run_play(tmp_path, {"tasks": tasks}, variables=given))
+    given[f"{role}_image"] = image(role, "3")
+    succeeded(run_play(tmp_path, {"tasks": [entry_point(role, "install")]}, variables=given))
     kept = [(role, "1"), ("app", "2"), ("edge", "2"), (role, "3")]
     tagged = set(docker.called("image tag *")) - set(docker.called("*:000000*"))
     assert tagged == {f"image tag {image(name, n)} holdfast/{name}:{n * 12}" for name, n in kept}
