@@ -101,7 +101,7 @@ def test_a_clone_is_accepted_but_a_copy_for_other_hosts_is_not(workspace):
     copy = shutil.copytree(workspace / "inventories/mine", workspace / "inventories/staging")
     command = ("ansible-playbook", "playbooks/secrets.yml", "-i", str(copy))
     succeeded(run(workspace, *command))
-    (copy / "hosts.yml").write_text(re.sub(r"\.(1\d), zone", r".1\1, zone", (copy / "hosts.yml").read_text()))
+    (copy / "hosts.yml").write_text(re.sub(r"\.(1\d)(?=,?\s+zone:)", r".1\1", (copy / "hosts.yml").read_text()))
     done = run(workspace, *command)
     assert done.returncode == 2 and f"{workspace}/inventories/mine" in done.stdout, done.stdout
     subprocess.run(re.findall(r"echo \S+ > [\w/.-]+", done.stdout)[-1], shell=True, check=True)

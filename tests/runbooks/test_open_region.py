@@ -8,6 +8,7 @@ from holdfast_ops.region import plan
 
 from tests.support import ROOT
 from tests.support.containers import app_instance
+from tests.support.role_modules import edited_tasks
 from tests.support.runbook_stage import Stage
 from tests.support.service.two_regions import NAMES
 from tests.support.stubs import Stub
@@ -22,9 +23,11 @@ def stage(tmp_path, regions):
     role = made.place / "roles/region"
     shutil.copytree(ROOT / "roles/region/defaults", role / "defaults")
     for entry in REAL:  # each host's fake `docker` runs holdfast with its own region's settings
-        tasks = (ROOT / f"roles/region/tasks/{entry}.yml").read_text()
-        path = f'  environment: {{PATH: "{made.place}/{{{{ region }}}}:/usr/bin"}}\n'
-        (role / f"tasks/{entry}.yml").write_text(tasks.replace("  holdfast_command:", f"{path}  holdfast_command:"))
+        shutil.copy(ROOT / f"roles/region/tasks/{entry}.yml", role / "tasks")
+        with edited_tasks(role / f"tasks/{entry}.yml") as tasks:
+            for task in tasks:
+                if "holdfast_command" in task:
+                    task["environment"] = {"PATH": f"{made.place}/{{{{ region }}}}:/usr/bin"}
     for here, other in ((regions.west, "east"), (regions.east, "west")):
         Stub(made.place / here.name / "docker", app_instance("app_cp_2", here.env("cp", PEER_REGION=other)))
     return made

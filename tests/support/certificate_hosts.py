@@ -41,8 +41,9 @@ def stub_system_task(task: dict) -> dict:
 def relocated(source: Path) -> str:
     text = source.read_text()
     if text.startswith("#!/usr/bin/python3"):
-        text = text.replace("/usr/bin/python3", sys.executable).replace("import time\n", SHIFTED_CLOCK).replace('(("", ', OWN_ADDRESS)
-        return re.sub(f'Path\\("(?={HOST_PATH})/', 'Path(__file__).parents[4].joinpath("', text)
+        text = text.replace("/usr/bin/python3", sys.executable).replace("import time\n", SHIFTED_CLOCK)
+        text = re.sub(r'\(\s*\(\s*"",', OWN_ADDRESS, text)
+        return re.sub(rf'Path\(\s*"(?={HOST_PATH})/', 'Path(__file__).parents[4].joinpath("', text)
     if text.startswith("#!/bin/sh"):
         return re.sub(f"(?={HOST_PATH})", "${0%/usr/*}", text)
     if source.name == "config.j2":

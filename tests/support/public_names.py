@@ -153,7 +153,7 @@ def telemetry() -> Names:
             continue
         text = path.read_text()
         # Match a metric only where it is defined: before its help text, or in an assignment.
-        yield "metrics", re.findall(r'"([a-z]+_[a-z_]+)"[,:]\s+(?:text|f?"[^"\n]* )', text)
+        yield "metrics", re.findall(r'"([a-z]+_[a-z_]+)"[,:]\s+(?:\(\s+)?(?:text|f?"[^"\n]* )', text)
         yield "metrics", re.findall(r'(?m)^\s*\w+ = "([a-z]+_[a-z_]+)"$', text)
         if not path.suffix:  # host scripts never read metrics, so any metric name in one is a definition
             yield "metrics", re.findall(r'"(holdfast_\w+)"', text)

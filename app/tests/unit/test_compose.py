@@ -73,7 +73,9 @@ def test_env_file_parsing_tolerates_boms_crlf_quotes_and_spaces(tmp_path: Path) 
 
 def test_containers_can_read_their_mounts_from_a_checkout_made_with_umask_077(tmp_path: Path) -> None:
     make_secrets(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode())
-    mounted = set(re.findall(r"(?:\./|file: )([\w./]+)(?::/|})", (APP / "compose.yaml").read_text(encoding="utf-8")))
+    mounted = set(
+        re.findall(r"(?:(?<!\.)\./|\bfile: )([\w./]+)(?::/|}|\n)", (APP / "compose.yaml").read_text(encoding="utf-8"))
+    )
     assert {"compose/redis", ".secrets/api_tokens"} <= mounted
     for top in mounted:
         for path in (tmp_path / top, *(tmp_path / top).rglob("*")):

@@ -16,7 +16,7 @@ COMMENT = re.compile(r"^ *#.*", re.M)
 EXPRESSION = re.compile(r"\{[{%].*?[}%]\}", re.S)
 #: A name that is not an attribute, a mapping's key or a keyword argument.
 NAME = re.compile(r"(?<![\w.])[a-z]\w*+(?![:=])")
-OPTIONAL = re.compile(r"(?<![\w.])([a-z]\w*+) (?:\| default\b|is (?:not |un)?defined)")
+OPTIONAL = re.compile(r"(?<![\w.])([a-z]\w*+)\s+(?:\|\s+default\b|is\s+(?:not\s+|un)?defined)")
 SUFFIX = re.compile(r"_(sec|seconds|ms|minutes|hours|days|bytes|[kmg]i?b|wanted|enabled)$")
 
 

@@ -43,8 +43,8 @@ class Servers:
         (role / "action_plugins/dns_failover_ask.py").unlink()
         (role / "library/dns_failover_ask.py").write_text(ASK.read_text())
         module = role / "library/dns_failover_serve.py"
-        text = module.read_text().replace('Path("/etc/gdnsd")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "gdnsd"')
-        module.write_text(text.replace('Path("/etc/holdfast/dns_failover")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "held"'))
+        text = module.read_text().replace('"/etc/gdnsd"', 'os.path.expandvars("$FAKED/$ME/gdnsd")')
+        module.write_text(text.replace('"/etc/holdfast/dns_failover"', 'os.path.expandvars("$FAKED/$ME/held")'))
         (place / "bin").mkdir()
         for name, script in {"gdnsd": "true", "gdnsdctl": f"! [ -e {place}/$ME/stuck ]", "systemctl": "echo active"}.items():
             write_program(place / "bin" / name, f"#!/bin/sh\n{script}\n")

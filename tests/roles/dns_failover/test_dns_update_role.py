@@ -1,5 +1,6 @@
 """Role dns_failover with the rfc2136 provider, against a real BIND."""
 
+import re
 import shutil
 
 import pytest
@@ -35,9 +36,9 @@ class Play:
         shutil.copytree(ROOT / "roles/dns_failover", role)
         for module in ("exchange", "update"):  # avoid port 53, where this machine may run a name server
             path = role / f"library/dns_failover_{module}.py"
-            text = path.read_text()
-            assert '"default": 53}' in text
-            path.write_text(text.replace('"default": 53}', f'"default": {server.port}}}'))
+            text, count = re.subn(r'(?<="default": )53\b', str(server.port), path.read_text())
+            assert count
+            path.write_text(text)
         (role / "tasks/rfc2136_install.yml").write_text("[]\n")
 
     def run(self, entry_point: str, *arguments: str, **variables) -> tuple[int, str]:

@@ -1,5 +1,6 @@
 """The monitors' configuration and alert rules, checked with Debian's promtool and amtool."""
 
+import json
 import re
 from pathlib import Path
 
@@ -9,6 +10,7 @@ import yaml
 from tests.support import ROOT
 from tests.support.monitoring_files import render_config, run_tool
 from tests.support.programs import succeeded
+from tests.support.role_sources import load
 
 
 @pytest.fixture(scope="module")
@@ -65,8 +67,8 @@ def test_the_watchdog_alert_reports_that_there_are_no_receivers(tmp_path):
 )
 def test_alert_rules_pass_their_promtool_tests(files, tmp_path, unit, evaluated):
     """Cases are grouped by sample interval, so that those spanning hours or a day can be evaluated less often."""
-    cases = (ROOT / "tests/roles/monitoring/rules_test.yml").read_text()
-    suite = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
+    cases = json.dumps(load(ROOT / "tests/roles/monitoring/rules_test.yml"))
+    suite = json.loads(re.sub(r'("(?:series|labels)": "\w+\{)(?!part_of)', r'\1part_of=\\"holdfast\\", ', cases))
     assert {case["interval"][-1] for case in suite["tests"]} == {"s", "m"}
     part = {
         "rule_files": [str(files / "settings.yml"), str(files / "rules.yml")],

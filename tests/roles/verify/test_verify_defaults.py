@@ -1,5 +1,6 @@
 """The defaults of `holdfast-deploy init` pass the checklist, and real problems still fail it."""
 
+import ast
 import json
 import re
 import shutil
@@ -11,7 +12,7 @@ import yaml
 from holdfast_cli.deploy import init
 from holdfast_ops import checklist
 
-from tests.support import ROOT
+from tests.support import ROOT, role_sources
 from tests.support.host_variables import add_vault
 from tests.support.init_arguments import ZONES, arguments
 from tests.support.loaded_ansible import playbook
@@ -92,14 +93,36 @@ def run_faults(command: str) -> set[str]:
     )
 
 
+def commands(document):
+    """Yield the strings of parsed YAML, each on one line with its task's vars. An argument list counts as one string."""
+    if isinstance(document, dict):
+        yield from (f"{text} {document.get('vars', '')}" for text in commands(list(document.values())))
+    elif isinstance(document, list) and document[:2] != ["docker", "run"]:
+        for value in document:
+            yield from commands(value)
+    else:
+        yield " ".join(str(document).split())
+
+
+def unwrapped(path: Path) -> str:
+    """The file's text. In YAML and Python, each string or statement is on one line, however the source wraps it."""
+    text = path.read_text()
+    if path.suffix == ".yml":
+        return "\n\n".join(commands(role_sources.load(path)))
+    if path.suffix == ".py" or text.startswith("#!/usr/bin/python3"):
+        return ast.unparse(ast.parse(text))
+    return text
+
+
 def docker_runs():
     """Yield (file, command) for each `docker run` in the roles, with the option lists that it references appended."""
     for path in sorted(ROOT.glob("roles/*/*/**/*")):
-        if path.is_file() and path.suffix != ".pyc":
-            name, text = path.relative_to(ROOT / "roles"), path.read_text().replace('self.wanted["container"]', "__restore_container")
+        if path.is_file() and path.suffix != ".pyc" and re.search(r"docker\W+run\b", path.read_text()):
+            name = path.relative_to(ROOT / "roles")
+            text = unwrapped(path).replace("self.wanted['container']", "__restore_container")
             own = ROOT / "roles" / name.parts[0] / "vars/main.yml"
-            for found in re.finditer(r"""docker["', ]+run["', ]+--.*(?:\n(?!\s*$|\s*- name:).*){0,9}""", text):
-                lists = yaml.safe_load(own.read_text().replace("!unsafe ", "")) if own.exists() else {}
+            for found in re.finditer(r"""docker["', ]+run["', ]+--.*(?:\n.+){0,2}""", text):
+                lists = role_sources.load(own) if own.exists() else {}
                 yield str(name), " ".join([found[0], *(str(lists.get(word, "")) for word in re.findall(r"__\w+", found[0]))])
 
 

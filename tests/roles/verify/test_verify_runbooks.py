@@ -54,6 +54,6 @@ def test_the_shipped_runbooks_pass_and_a_broken_one_fails(tmp_path):
     sound = verdict(tmp_path)
     assert sound["verdict"] == "PASS" and "restore_node.yml: A node lost its data" in sound["evidence"]["inventory"], sound
     runbook = tmp_path / "runbooks/restore_node.yml"
-    runbook.write_text(runbook.read_text().replace("{name: restore, tasks_from: others}", "{name: restore, tasks_from: nobody}"))
+    runbook.write_text(runbook.read_text().replace("tasks_from: others", "tasks_from: nobody"))
     broken = verdict(tmp_path)
     assert broken["verdict"] == "FAIL" and "nobody" in broken["evidence"]["inventory"], broken
