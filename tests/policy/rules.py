@@ -46,7 +46,7 @@ def rule_tests(rules: list[Rule], good: dict[str, str], breaks: list[Break]) -> 
 
     @each_rule
     def test_project_passes(rule):
-        assert rule(ROOT) == []
+        assert (violations := rule(ROOT)) == [], violations  # pytest explains assertions only in test modules
 
     @each_rule
     def test_valid_tree_passes(rule, tree):
