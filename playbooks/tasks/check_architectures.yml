@@ -21,7 +21,9 @@
       {{ groups.operations[0] }} builds for its own architecture. Replace the machines that differ.
     quiet: true
   vars:
+    architectures_inside: "{{ ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'machine']) }}"
     architectures: >-
-      {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'machine'])))
-         | combine(architectures_outside.results | selectattr('rc', 'defined') | items2dict(key_name='item', value_name='stdout')) }}
+      {{ dict(ansible_play_hosts | zip(architectures_inside))
+         | combine(architectures_outside.results | selectattr('rc', 'defined')
+                   | items2dict(key_name='item', value_name='stdout')) }}
   run_once: true
