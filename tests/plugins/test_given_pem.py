@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from tests.support import ROOT
 from tests.support.authority import Authority, Given, pem
 from tests.support.plays import entry_point, run_play
-from tests.support.role_modules import copy_role
+from tests.support.role_modules import copy_common, copy_role
 
 NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))
@@ -188,11 +188,13 @@ def test_no_private_key_is_logged_or_written_to_a_public_file(bundle_files, tmp_
     variables = {
         "dns_failover_provider": "gdnsd",
         "docker_engine_registry_address": "127.0.0.1",
+        "docker_engine_registry_username": "holdfast",
         "docker_engine_registry_password": "a password",
         "edge_key_file": str(tmp_path / "both.pem"),
         "images_build_directory": str(tmp_path / "build"),
         "pki_certificates": [{"name": "edge"}],
     }
+    copy_common(tmp_path / "roles")
     for role, _, variable, destination in COPIES:
         copy_role(tmp_path, role, moved=("/etc/", "/usr/local/", "/root/"))
         (tmp_path / destination).parent.mkdir(parents=True)

@@ -16,6 +16,7 @@ from tests.support import ROOT, role_sources
 from tests.support.host_variables import add_vault
 from tests.support.init_arguments import ZONES, arguments
 from tests.support.loaded_ansible import playbook
+from tests.support.plays import play_calling
 from tests.support.role_modules import load
 
 HOST = load("verify", "verify_host")
@@ -167,9 +168,10 @@ def test_features_that_init_does_not_configure_only_warn(inventory, tmp_path, gi
     (tmp_path / "runbooks").mkdir()  # use one small runbook, because the shipped ones take seconds to parse
     (tmp_path / "runbooks/README.md").write_text("| it burns | `fire.yml` |\n")
     (tmp_path / "runbooks/fire.yml").write_text("- hosts: all\n")
-    shutil.copy(ROOT / "playbooks/verify.yml", tmp_path / "playbooks")
+    report = play_calling("playbooks/verify.yml", "verify", "report")
+    (tmp_path / "playbooks/verify.yml").write_text(json.dumps([report]))
     given = given | {"__verify_items": items, "evidence_directory": str(tmp_path)}
-    done = playbook(tmp_path / "playbooks/verify.yml", "-i", inventory, "--limit=localhost", "-e", json.dumps(given))
+    done = playbook(tmp_path / "playbooks/verify.yml", "-i", inventory, "-e", json.dumps(given))
     assert done.returncode == code, done.stdout + done.stderr
     rows = json.loads((tmp_path / "verify.json").read_text())["items"]
     assert {row["item"]: row["verdict"] for row in rows if row["verdict"] != "PASS"} == dict.fromkeys(
