@@ -158,6 +158,9 @@ class Topology:
         """Each host's address as seen from the host `source`, or by default its private address."""
         return [{"name": name, "address": self.address(name, [source or name])} for name in names]
 
+    def address_by_host(self, source: str) -> dict[str, str]:
+        return {name: self.address(name, [source]) for name in self._members("zones", "operations")}
+
     def public_addresses(self, names: Sequence[str]) -> dict[str, str]:
         """Host name -> public address, for the hosts behind NAT."""
         return {name: self._public(name) for name in names if self._behind_nat(name)}

@@ -1,4 +1,5 @@
 # Role variables derived from the inventory. A variable that the inventory sets always wins (precedence in ansible.cfg).
+# lookup('derived', NAME) calls the function NAME in lib/holdfast_ops/derived.
 
 # Defaults for what an inventory may leave out. plugins/lookup/topology.py derives them from the groups and hosts. Use that lookup instead of hostvars in any
 # variable that is read for another host: Ansible does not provide hostvars while it evaluates hostvars[host].name.
@@ -138,9 +139,7 @@ pki_hosts: "{{ (groups.zones + groups.operations) | unique }}"
 pki_distributors: "{{ lookup('topology', 'addresses', names=certificate_distributors, source=inventory_hostname) }}"
 pki_port: 8200
 # These ports are kept separate from firewall_openings, because inventories from the first release override that variable.
-firewall_builtin_openings: >-
-  {{ ([{'name': 'witness', 'ports': [witness_port | int], 'from': node_addresses}] if witness_here else [])
-     + ([{'name': 'certificates', 'ports': [pki_port | int], 'from': host_addresses}] if inventory_hostname in certificate_distributors else []) }}
+firewall_builtin_openings: "{{ lookup('derived', 'firewall_builtin_openings') }}"
 
 # Optional: publicly trusted certificates for the edges, ordered by the first name server.
 acme_directory_url: ""
@@ -170,24 +169,11 @@ firewall_extra_openings: []
 # Port 53 is included so that removing the last name server is refused.
 firewall_service_ports: >-
   {{ service_openings | map(attribute='ports') | flatten + ([] if groups.name_servers | default([]) else [53]) }}
-service_openings: >-
-  {{ (zone_openings if 'zones' in group_names else []) + (registry_openings if 'operations' in group_names else [])
-     + (load_balancer_openings if 'zones' in group_names and load_balancer_networks else [])
-     + monitor_openings + monitoring_openings | default([]) + name_server_openings | default([])
-     + (backup_openings if 'operations' in group_names and backup_server_wanted | bool else []) }}
-pki_certificates: >-
-  {{ (zone_certificates if 'zones' in group_names else []) + (operations_certificates if 'operations' in group_names else []) + monitor_certificates
-     + ([{'name': 'redis_node', 'owner': 10002}] if witness_here else [])
-     + (backup_certificates | default([]) if (backup_wanted if 'zones' in group_names else backup_server_wanted) | bool else []) }}
+service_openings: "{{ lookup('derived', 'service_openings') }}"
+pki_certificates: "{{ lookup('derived', 'pki_certificates') }}"
 # For runbooks/rotate_certificates.yml: the roles whose services use certificates, and the endpoints that serve them.
-pki_roles: >-
-  {{ ([{'role': 'redis_node'}, {'role': 'edge'}] if 'zones' in group_names else []) + ([{'role': 'registry'}] if 'operations' in group_names else [])
-     + [{'role': 'docker_engine'}] + ([{'role': 'backup'}] if 'zones' in group_names and backup_wanted | bool else [])
-     + ([{'role': 'backup', 'tasks_from': 'server'}] if 'operations' in group_names and backup_server_wanted | bool else [])
-     + ([{'role': 'witness'}] if witness_here else []) + monitor_pki_roles + name_server_pki_roles | default([]) }}
-pki_endpoints: >-
-  {{ (pki_edge_endpoints + pki_node_endpoints if 'zones' in group_names else []) + (operations_endpoints if 'operations' in group_names else [])
-     + (backup_endpoints if 'operations' in group_names and backup_server_wanted | bool else []) }}
+pki_roles: "{{ lookup('derived', 'pki_roles') }}"
+pki_endpoints: "{{ lookup('derived', 'pki_endpoints') }}"
 
 backup_image: "{{ images_locked.app | default('') }}"
 backup_server_port: 8100
@@ -208,13 +194,9 @@ exporters_monitors: "{{ lookup('topology', 'addresses', names=monitors_there, so
 exporters_bind_address: "{{ address }}"
 exporters_host_port: 9100
 exporters_containers_port: 9101
-monitor_openings: >-
-  {{ [{'name': 'exporters', 'ports': [exporters_host_port | int, exporters_containers_port | int],
-       'from': exporters_monitors | map(attribute='address') | list}] if exporters_monitors else [] }}
+monitor_openings: "{{ lookup('derived', 'monitor_openings') }}"
 monitor_certificates: "{{ [{'name': 'monitoring', 'owner': 10003}] if exporters_monitors else [] }}"
-monitor_pki_roles: >-
-  {{ ([{'role': 'exporters'}] if exporters_monitors else []) + ([{'role': 'logs'}] if logs_collector else []) + logs_collector_pki_roles | default([])
-     + ([{'role': 'monitoring', 'tasks_from': 'run'}] if inventory_hostname in monitors_there else []) }}
+monitor_pki_roles: "{{ lookup('derived', 'monitor_pki_roles') }}"
 
 # Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send their logs to a monitor outside the regions or, if there is none,
 # to the first monitor.
@@ -236,9 +218,7 @@ monitoring_edge_cp_port: "{{ client_ports.cp }}"
 monitoring_edge_ap_port: "{{ client_ports.ap }}"
 monitoring_domain: "{{ public_domain or 'localhost' }}"  # used only to probe name servers
 monitoring_playbook_command: "{{ playbook_command }}"
-monitoring_data_directories: >-
-  {{ (groups.zones | map('extract', hostvars, 'redis_node_data_directory') + groups.zones | map('extract', hostvars, 'backup_store_directory')
-      + groups.operations | map('extract', hostvars) | map(attribute='backup_server_directory', default='/srv/holdfast/restic')) | unique }}
+monitoring_data_directories: "{{ lookup('derived', 'data_directories') | unique }}"
 
 # The scrape targets of every host in both regions.
 monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_hostname) }}"
@@ -273,7 +253,7 @@ monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, k
 monitoring_password: "{{ vault_monitoring_password if exporters_monitors else '' }}"
 # The Prometheus login for `holdfast health` on the hosts. Its password is a hash, so it does not reveal monitoring_password.
 monitoring_readers: >-
-  {{ {'addresses': ['https://'] | product(exporters_monitors | map(attribute='address')) | map('join') | product([':9090']) | map('join') | list,
+  {{ {'addresses': lookup('derived', 'prometheus_urls'),
       'username': 'hosts', 'password': ('hosts read ' ~ monitoring_password) | hash('sha256')} if monitors_there else {} }}
 monitoring_ca_file: "{{ pki_ca_file }}"
 monitoring_silenced: "{{ monitoring_hosts | map(attribute='region') | select | unique + ['none'] }}"
@@ -314,9 +294,7 @@ rotation_urls: >-
      if inventory_hostname in groups.zones else [] }}
 rotation_registry_address: "{{ registry_address if inventory_hostname in groups.operations else '' }}"
 rotation_registry_username: "{{ registry_username }}"
-rotation_roles: >-
-  {{ (['redis_node', 'app'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []) + ['docker_engine']
-     + (['witness'] if witness_here else []) }}
+rotation_roles: "{{ lookup('derived', 'rotation_roles') }}"
 
 # Expected values for the checklist (playbooks/verify.yml), from the variables that configured the hosts. The checklist reads drill records from the
 # directory of verify_report_file.
@@ -348,9 +326,5 @@ upkeep_domain: >-
   {{ public_domain if upkeep_name_servers and hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd' else '' }}
 # Every host's address as seen from the host being replaced. The viewpoint matters because two private networks may contain the same address.
 upkeep_addresses: >-
-  {{ lookup('topology', 'addresses', names=(groups.zones + groups.operations) | unique, source=host if host | default('') in groups.all else inventory_hostname)
-     | items2dict(key_name='name', value_name='address') }}
-upkeep_only_here: >-
-  {{ (['the backups of all hosts (/srv/holdfast/restic)'] if 'operations' in group_names and backup_server_wanted | bool else [])
-     + (['the metrics and the collected audit logs of its monitor (/var/lib/prometheus, /var/log/holdfast/hosts)']
-        if inventory_hostname in monitors_there else []) }}
+  {{ lookup('topology', 'address_by_host', source=host if host | default('') in groups.all else inventory_hostname) }}
+upkeep_only_here: "{{ lookup('derived', 'upkeep_only_here') }}"

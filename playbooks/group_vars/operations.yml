@@ -37,14 +37,9 @@ witness_operator_password: "{{ redis_node_operator_password }}"
 witness_operator_password_previous: "{{ redis_node_operator_password_previous }}"
 witness_region: "{{ region | default(group_names | select('match', 'region_') | first | default('') | regex_replace('^region_', '')) }}"
 witness_regions: "{{ regions | list }}"
-witness_clients_follow: >-
-  {{ hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd'
-     and not regions.values() | map(attribute='nodes') | map('map', attribute='host') | map('list') | select('superset', groups.name_servers) | list
-     if public_domain and groups.name_servers | default([]) else load_balancer_names | length > 0 }}
+witness_clients_follow: "{{ lookup('derived', 'witness_clients_follow') }}"
 # The lists that lack the witness's entry. That happens with inventories from the first release, which override these lists.
-witness_left_out_of: >-
-  {{ (['pki_certificates'] if 'redis_node' not in pki_certificates | map(attribute='name') else [])
-     + (['pki_roles'] if 'witness' not in pki_roles | map(attribute='role') else []) + (['rotation_roles'] if 'witness' not in rotation_roles else []) }}
+witness_left_out_of: "{{ lookup('derived', 'witness_left_out_of') }}"
 witness_logins_match: >-
   {{ witness_service_password == hostvars[groups.zones | first].redis_node_service_password
      and witness_operator_password == hostvars[groups.zones | first].redis_node_operator_password }}

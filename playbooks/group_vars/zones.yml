@@ -97,9 +97,7 @@ restore_region_data_directory: "{{ redis_node_data_directory }}"
 leftovers_data_directory: "{{ redis_node_data_directory }}"
 leftovers_store_directory: "{{ backup_store_directory }}"
 
-exporters_containers: >-
-  {{ ['cp', 'ap'] | product(range(1, app_replicas | int + 1)) | map('join', '_') | map('regex_replace', '^', 'app_') | list
-     + ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list + (['failover'] if witness_wanted | bool else []) }}
+exporters_containers: "{{ lookup('derived', 'exporters_containers') }}"
 exporters_nodes: "{{ redis_node_nodes }}"
 exporters_image: "{{ images_locked.edge | default('') }}"
 exporters_nodes_image: "{{ images_locked.redis_node | default('') }}"
@@ -127,9 +125,7 @@ upkeep_names_seconds: >-
 
 leftovers_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 # Images to keep: the current ones, and those of the last three versions that are possible rollback targets.
-leftovers_images: >-
-  {{ images_locked | dict2items | rejectattr('key', 'eq', 'sources') | map(attribute='value') | list
-     + (versions_known | rejectattr('left', 'defined') | list)[:3] | map(attribute='images') | map('dict2items') | flatten | map(attribute='value') | list }}
+leftovers_images: "{{ lookup('derived', 'leftovers_images') }}"
 
 # Added to firewall_openings: access to a zone other than SSH. `any` means all sources, and `containers` this host's containers.
 client_networks: "{{ served_networks if 'any' in served_networks else [served_networks, host_networks, firewall_admin_networks] | flatten | unique }}"
@@ -150,9 +146,7 @@ backup_certificates:
   - {name: backup, owner: 10002}
 
 # A zone's edge is also reached by its DNS names, and through a load balancer.
-pki_subject_alternative_names: >-
-  {{ host_names + (['DNS:cp.' ~ public_domain, 'DNS:ap.' ~ public_domain] if public_domain else [])
-     + load_balancer_names | map('regex_replace', '^', 'DNS:') | map('regex_replace', '^DNS:(?=[0-9.]+$|.*:)', 'IP:') | list }}
+pki_subject_alternative_names: "{{ lookup('derived', 'zone_certificate_names') }}"
 
 # The TLS endpoints that runbooks/rotate_certificates.yml checks.
 pki_edge_endpoints:

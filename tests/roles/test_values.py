@@ -89,7 +89,8 @@ def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str],
         "playbook_dir": str(ROOT / "playbooks"),
     }
     context |= {"ansible_search_path": [str(role) for role in roles(ROOT)], "role_path": str(ROOT / "roles/backup"), **FACTS}
-    wanted = [(file, text) for file, text in templates(ROOT) if any(name in text for name in BOOLEANS | NUMBERS)]
+    readers = {*BOOLEANS, *NUMBERS, "lookup('derived'"}
+    wanted = [(file, text) for file, text in templates(ROOT) if any(name in text for name in readers)]
 
     def rendered(given: dict[str, Any]) -> dict[tuple[str, str], str]:
         templar = Templar(loader=loader, variables=context | given)

@@ -58,6 +58,7 @@ AREAS = {
     f"{APP}/probe/canary.py roles/drill/tasks/judge.yml roles/images": "versions",
     "app/benchmarks docs/settings.md": "service",
     f"{LIB}/receivers.py": "monitoring",
+    f"{LIB}/derived": "install cloud monitoring rotate_certificates",
     f"{LIB}/restore": "restore_node restore_region recover",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
     f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/tasks": "aborted_drills",

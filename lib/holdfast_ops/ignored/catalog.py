@@ -4,7 +4,7 @@ The source is searched as text, because parsing it would delay every run by seco
 """
 
 import re
-from functools import cached_property
+from functools import cache, cached_property
 
 from .. import paths
 from ..topology import PLACEMENT
@@ -17,6 +17,9 @@ EXPRESSION = re.compile(r"\{[{%].*?[}%]\}", re.S)
 #: A name that is not an attribute, a mapping's key or a keyword argument.
 NAME = re.compile(r"(?<![\w.])[a-z]\w*+(?![:=])")
 OPTIONAL = re.compile(r"(?<![\w.])([a-z]\w*+)\s+(?:\|\s+default\b|is\s+(?:not\s+|un)?defined)")
+DERIVED = re.compile(r"lookup\('derived',\s+'(\w+)'\)")
+FUNCTION = re.compile(r"^def (\w+)(.*?)(?=^def |\Z)", re.M | re.S)
+QUOTED = re.compile(r"""["'](\w+)["']""")
 SUFFIX = re.compile(r"_(sec|seconds|ms|minutes|hours|days|bytes|[kmg]i?b|wanted|enabled)$")
 
 
@@ -25,7 +28,19 @@ def references(text: str) -> set[str]:
     return set(re.findall(r"\w+", " ".join(EXPRESSION.findall(text))))
 
 
+@cache
+def _derived_inputs() -> dict[str, str]:
+    """The names that each function of the lookup `derived` quotes, which include the variables that it reads."""
+    functions = FUNCTION.findall(_read("lib/holdfast_ops/derived/*.py"))
+    return {name: " ".join(QUOTED.findall(body)) for name, body in functions}
+
+
 def _source(*patterns: str) -> str:
+    """The files' text, with each call of the lookup `derived` replaced by its inputs."""
+    return DERIVED.sub(lambda call: f"({_derived_inputs()[call[1]]})", _read(*patterns))
+
+
+def _read(*patterns: str) -> str:
     found = (file for pattern in patterns for file in paths.ROOT.glob(pattern))
     return COMMENT.sub("", "\n".join(file.read_text("utf-8", errors="replace") for file in found))
 
