@@ -51,7 +51,7 @@
         verify_has_standby: "{{ verify_any.regions | length > 1 }}"
         verify_monitor: "{{ hostvars[verify_monitors | first] }}"
         verify_pending: >-
-          {{ ([] if verify_monitor.monitoring_receivers | default([]) | length > 0 else ['Alerts are defined and delivered'])
-             + ([] if verify_monitor.monitoring_heartbeat_url | default('') | length > 0 else ['Health is watched from outside']) if verify_monitors else [] }}
+          {{ verify_monitor.monitoring_receivers | default([])
+             | unconfigured_items(verify_monitor.monitoring_heartbeat_url | default('')) if verify_monitors else [] }}
         verify_report_file: "{{ verify_any.verify_report_file }}"
         verify_runbooks_directory: "{{ (playbook_dir ~ '/../runbooks') | realpath }}"

@@ -207,7 +207,14 @@ def runbooks_item(directory: str, syntax_check: dict[str, Any]) -> dict[str, Any
     }
 
 
+def unconfigured_items(receivers: Sequence[object], heartbeat_url: str) -> list[str]:
+    """The items that cannot pass until the operator sets up alerting."""
+    settings = {"Alerts are defined and delivered": receivers, "Health is watched from outside": heartbeat_url}
+    return [item for item, setting in settings.items() if not setting]
+
+
 FILTERS = {
+    "unconfigured_items": unconfigured_items,
     "verdicts": verdicts,
     "verdict_table": verdict_table,
     "host_look": host_look,

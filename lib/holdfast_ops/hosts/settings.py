@@ -1,10 +1,15 @@
-"""Checks a host's kernel and firewall settings."""
+"""Checks and assembles a host's kernel, firewall and Docker settings."""
 
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from jinja2.filters import do_int
+
+OCTET = r"(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
+IPV4_NETWORK = re.compile(rf"({OCTET}\.){{3}}{OCTET}(/(3[0-2]|[12]?[0-9]))?$")
+#: A loose pattern. nft does the strict validation.
+IPV6_NETWORK = re.compile(r"[0-9a-fA-F]*:[0-9a-fA-F:]+(/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?$")
 
 
 def sysctl_drift(wanted: Mapping[str, object], lines: Sequence[str]) -> list[str]:
@@ -27,4 +32,29 @@ def invalid_openings(openings: Sequence[Mapping[str, Any]]) -> list[str]:
     ]
 
 
-FILTERS = {"sysctl_drift": sysctl_drift, "invalid_openings": invalid_openings}
+def invalid_networks(sources: Sequence[object], admin_networks: Sequence[object]) -> list[str]:
+    """The entries that are no address or network. Only the openings' `sources` may also be `any` or `containers`."""
+    networks = [*admin_networks, *(source for source in sources if source not in ("any", "containers"))]
+    distinct = dict.fromkeys(map(str, networks))
+    return [network for network in distinct if not (IPV4_NETWORK.match(network) or IPV6_NETWORK.match(network))]
+
+
+def docker_network_settings(pools: Sequence[Mapping[str, object]], bip: str, mtu: int) -> dict[str, object]:
+    """The network settings for daemon.json, without those that are left to Docker."""
+    settings: dict[str, object] = {}
+    if pools:
+        settings["default-address-pools"] = pools
+    if bip:
+        settings["bip"] = bip
+    if mtu:
+        settings["mtu"] = mtu  # covers only the default bridge
+        settings["default-network-opts"] = {"bridge": {"com.docker.network.driver.mtu": str(mtu)}}
+    return settings
+
+
+FILTERS = {
+    "sysctl_drift": sysctl_drift,
+    "invalid_openings": invalid_openings,
+    "invalid_networks": invalid_networks,
+    "docker_network_settings": docker_network_settings,
+}

@@ -94,7 +94,4 @@ __backup_server_more_packages:
 # The newest backups as [{host, node, at}], the errors of unreadable repositories, and the backups that the drill selects.
 __backup_newest: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'BACKUP_NEWEST') | list }}"
 __backup_unread: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'REPOSITORY_TROUBLE') | map(attribute='why') | list }}"
-backup_drill_selection: >-
-  {{ __backup_newest
-     | selectattr('host', 'in', __backup_newest | map(attribute='host') if backup_drill_host == 'all' else [backup_drill_host])
-     | selectattr('node', 'in', __backup_newest | map(attribute='node') if backup_drill_node == 'all' else [backup_drill_node]) | list }}
+backup_drill_selection: "{{ __backup_newest | backups_of(backup_drill_host, backup_drill_node) }}"

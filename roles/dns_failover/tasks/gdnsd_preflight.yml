@@ -19,6 +19,4 @@
       to an address other than dns_failover_bind_address.
     quiet: true
   vars:
-    __dns_failover_others: >-
-      {{ __dns_failover_listeners.stdout_lines | reject('search', '"gdnsd"')
-         | select('search', ' (' ~ dns_failover_bind_address | regex_escape ~ '|0\.0\.0\.0|\*|\[::\])(%\w+)?:53 ') | list }}
+    __dns_failover_others: "{{ __dns_failover_listeners.stdout_lines | dns_port_conflicts(dns_failover_bind_address) }}"

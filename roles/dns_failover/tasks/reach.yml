@@ -28,8 +28,8 @@
   vars:
     __dns_failover_updated: "{{ network_ssh_probe.answering | map('extract', hostvars, ['dns_failover_observed', 'server']) }}"
     __dns_failover_stuck: >-
-      {{ (__dns_failover_observations + __dns_failover_dropped.answers | default([])) | selectattr('answers') | map(attribute='server')
-         | reject('in', __dns_failover_updated) | list }}
+      {{ (__dns_failover_observations + __dns_failover_dropped.answers | default([]))
+         | dns_stuck_servers(__dns_failover_updated) }}
 
 - name: Warn that unreachable name servers could not be queried
   ansible.builtin.debug:

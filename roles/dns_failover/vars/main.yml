@@ -20,17 +20,8 @@ __dns_failover_label: "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 __dns_failover_key_label: "[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 __dns_failover_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 __dns_failover_v4: "^({{ __dns_failover_octet }}\\.){3}{{ __dns_failover_octet }}$"
-# IPv6 addresses must be compressed and lowercase, as gdnsd writes them, because health results are matched to edges by the address text.
-__dns_failover_v6: "^(?=.*:)[0-9a-f:]+$"
 __dns_failover_edges: "{{ dns_failover_regions.values() | flatten }}"
-__dns_failover_wrong_edges: >-
-  {{ __dns_failover_edges | rejectattr('zone', 'defined') | list
-     + __dns_failover_edges | rejectattr('address', 'defined') | list
-     + __dns_failover_edges | selectattr('zone', 'defined') | rejectattr('zone', 'match', '^[A-Za-z0-9_.-]+$') | list
-     + __dns_failover_edges | selectattr('zone', 'defined') | selectattr('zone', 'boolean') | list
-     + __dns_failover_edges | selectattr('address', 'defined') | rejectattr('address', 'match', __dns_failover_v4) | list
-     + __dns_failover_edges | selectattr('address6', 'defined') | rejectattr('address6', 'match', __dns_failover_v6) | list
-     + __dns_failover_edges | selectattr('host', 'defined') | rejectattr('host', 'match', '^[A-Za-z0-9_.-]+$') | list }}
+__dns_failover_wrong_edges: "{{ __dns_failover_edges | dns_invalid_edges }}"
 __dns_failover_addresses: >-
   {{ (__dns_failover_edges | map(attribute='address') | list)
      + (__dns_failover_edges | map(attribute='address6', default='') | select | list) }}

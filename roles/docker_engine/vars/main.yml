@@ -1,11 +1,8 @@
 __docker_engine_wanted_packages: >-
   {{ ['docker.io', 'docker-cli', 'docker-compose', 'iptables'] + (['docker-buildx'] if docker_engine_builds_images | bool else []) }}
-# The network settings for daemon.json. `mtu` covers only the default bridge, so default-network-opts repeats it.
+# The network settings for daemon.json.
 __docker_engine_networks: >-
-  {{ ({'default-address-pools': docker_engine_address_pools} if docker_engine_address_pools else {})
-     | combine({'bip': docker_engine_bip} if docker_engine_bip else {})
-     | combine({'mtu': docker_engine_mtu | int,
-                'default-network-opts': {'bridge': {'com.docker.network.driver.mtu': docker_engine_mtu | int | string}}} if docker_engine_mtu | int else {}) }}
+  {{ docker_engine_address_pools | docker_network_settings(docker_engine_bip, docker_engine_mtu | int) }}
 __docker_engine_configured: "{{ __docker_engine_found.stdout | default('{}', true) | from_json }}"
 __docker_engine_wanted: >-
   {{ __docker_engine_configured | combine(lookup('ansible.builtin.template', 'daemon.json.j2') | from_json) | combine(__docker_engine_networks) }}

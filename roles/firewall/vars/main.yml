@@ -1,14 +1,8 @@
-__firewall_octet: "(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
-__firewall_v4: "({{ __firewall_octet }}\\.){3}{{ __firewall_octet }}(/(3[0-2]|[12]?[0-9]))?"
-# A loose pattern. nft does the strict validation.
-__firewall_v6: "[0-9a-fA-F]*:[0-9a-fA-F:]+(/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?"
-__firewall_network: "^({{ __firewall_v4 }}|{{ __firewall_v6 }})$"
 # Stored as the table's comment, to detect whether the loaded rules are current.
 __firewall_hash: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | hash('sha256') }}"
 __firewall_given_openings: "{{ firewall_openings + firewall_extra_openings }}"
 __firewall_wrong_networks: >-
-  {{ (firewall_admin_networks + __firewall_given_openings | map(attribute='from') | flatten | reject('in', ['any', 'containers']))
-     | reject('match', __firewall_network) | unique }}
+  {{ __firewall_given_openings | map(attribute='from') | flatten | invalid_networks(firewall_admin_networks) }}
 __firewall_wrong_openings: "{{ __firewall_given_openings | invalid_openings }}"
 # SSH_CONNECTION is "client port server port". Without a TCP connection (sshd -i) it says UNKNOWN, and the inventory is all there is to go by.
 __firewall_reached_port: >-

@@ -16,16 +16,11 @@ __images_header: "# Which image each service runs, by digest. Written by playboo
 __images_rolled_back: "{{ __images_hashes | rolled_back_sources(images_locked, images_left) }}"
 
 # Images that are in the registry and were built from the current sources.
-__images_up_to_date: >-
-  {{ __images_present.results | selectattr('status', 'eq', 200) | map(attribute='item.name')
-     | intersect(images_locked.sources | default({}) | dict2items | intersect(__images_hashes | dict2items) | map(attribute='key')) }}
+__images_up_to_date: "{{ __images_present.results | current_images(images_locked, __images_hashes) }}"
 
 # For compare.yml: images that are missing although their sources and the registry's address match the lock file.
-__images_lost: >-
-  {{ images_list | selectattr('name', 'in', __images_wanted)
-     | selectattr('name', 'in', images_locked.sources | default({}) | dict2items | intersect(__images_hashes | dict2items) | map(attribute='key'))
-     | selectattr('name', 'in', images_locked | dict2items | selectattr('value', 'string')
-                                | selectattr('value', 'match', images_registry_address | regex_escape) | map(attribute='key')) | list }}
+__images_lost_names: "{{ __images_wanted | lost_images(images_locked, __images_hashes, images_registry_address) }}"
+__images_lost: "{{ images_list | selectattr('name', 'in', __images_lost_names) | list }}"
 
 # The command that runs files/inspect.sh in a container. Callers append the image.
 __images_shell: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,

@@ -55,9 +55,7 @@
 - name: Assert that the host trusts this CA, or none yet
   ansible.builtin.assert:
     that: >-
-      pki_accepts_new_ca | bool or __pki_trusted.stdout == ''
-      or __pki_trusted.stdout | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')
-      | intersect(__pki_ours | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')) | length > 0
+      pki_accepts_new_ca | bool or __pki_trusted.stdout == '' or __pki_trusted.stdout | shares_certificate(__pki_ours)
     fail_msg: >-
       {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}), so the other hosts would reject its new certificates. Pull the
       inventory's repository. If the CA is not in it yet, run holdfast-deploy move-state on the machine that has the CA, and commit. To switch all hosts to

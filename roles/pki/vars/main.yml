@@ -2,8 +2,6 @@ __pki_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 __pki_address: "^IP:(({{ __pki_octet }}\\.){3}{{ __pki_octet }}|(?=.*:.*:)[0-9A-Fa-f:.]+)$"
 __pki_no_addresses: "{{ pki_subject_alternative_names | select('match', 'IP:') | reject('match', __pki_address) | list }}"
 
-__pki_certificate: "(?s)-----BEGIN CERTIFICATE-----(.+?)-----END CERTIFICATE-----"
-
 # The CA is backdated, so that hosts and clients whose clocks are behind the control machine's accept it at once.
 __pki_not_before: -1h
 
