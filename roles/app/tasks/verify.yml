@@ -36,8 +36,10 @@
     fail_msg: "Verification failed on {{ inventory_hostname }}: {{ __app_faults | join('; ') }}."
     quiet: true
   vars:
+    __app_logged_errors: "{{ __app_errors.stdout_lines | map('regex_replace', '^', 'error logged by ') }}"
+    __app_missing_metrics: >-
+      {{ __app_counted.results | rejectattr('stdout', 'search', 'app_requests_total[{]') | map(attribute='item')
+         | map('regex_replace', '$', ' has no metric app_requests_total') }}
     __app_faults: >-
       {{ __app_containers.stdout_lines | instance_problems(__app_services, app_host_version.wanted.version)
-         + __app_errors.stdout_lines | map('regex_replace', '^', 'error logged by ')
-         + __app_counted.results | rejectattr('stdout', 'search', 'app_requests_total[{]') | map(attribute='item')
-           | map('regex_replace', '$', ' has no metric app_requests_total') }}
+         + __app_logged_errors + __app_missing_metrics }}

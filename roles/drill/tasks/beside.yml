@@ -11,8 +11,13 @@
 - name: Read the current values
   ansible.builtin.command:
     argv: "{{ __drill_python + ['backup', 'beside'] + __drill_extracts.files | map(attribute='path') | sort
-      + ['--out=' ~ drill_replay_file, '--epoch=' ~ drill_epoch | int, '--region=' ~ drill_region, '--url=' ~ drill_urls[drill_face]]
-      + __drill_client_arguments }}"
+      + __drill_beside_options + __drill_client_arguments }}"
+  vars:
+    __drill_beside_options:
+      - --out={{ drill_replay_file }}
+      - --epoch={{ drill_epoch | int }}
+      - --region={{ drill_region }}
+      - --url={{ drill_urls[drill_face] }}
   delegate_to: localhost
   become: false
   run_once: true

@@ -1,7 +1,7 @@
 # Add RSA ciphers only for a custom certificate, which may have an RSA key. The private CA's keys are ECDSA.
-__edge_ciphers: >-
-  {{ ['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384', 'ECDHE-ECDSA-CHACHA20-POLY1305']
-  + (['ECDHE-RSA-AES128-GCM-SHA256', 'ECDHE-RSA-AES256-GCM-SHA384', 'ECDHE-RSA-CHACHA20-POLY1305'] if edge_certificate_file else []) }}
+__edge_ciphers: "{{ __edge_ecdsa_ciphers + (__edge_rsa_ciphers if edge_certificate_file else []) }}"
+__edge_ecdsa_ciphers: [ECDHE-ECDSA-AES128-GCM-SHA256, ECDHE-ECDSA-AES256-GCM-SHA384, ECDHE-ECDSA-CHACHA20-POLY1305]
+__edge_rsa_ciphers: [ECDHE-RSA-AES128-GCM-SHA256, ECDHE-RSA-AES256-GCM-SHA384, ECDHE-RSA-CHACHA20-POLY1305]
 # The chain presented to clients: the custom certificate, followed by its issuers.
 __edge_given_certificates: "{{ lookup('given_pem', edge_certificate_file, want='chain', beside=edge_key_file) }}"
 __edge_given_checksum: "{{ __edge_given_certificates | trim | hash('sha256') }}"

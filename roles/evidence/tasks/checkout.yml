@@ -31,9 +31,13 @@
     fail_msg: "{{ __evidence_token_problem }}"
     quiet: true
   vars:
+    __evidence_tokens: >-
+      {{ ansible_play_hosts | map('extract', hostvars) | map(attribute='app_api_tokens', default=[])
+         | flatten | select('mapping') }}
+    __evidence_host_records: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__evidence_deployed') | map(attribute='record') }}
     __evidence_token_problem: >-
-      {{ lookup('token_check', inventory_dir, reinstated=evidence_reinstated_tokens,
-                tokens=ansible_play_hosts | map('extract', hostvars) | map(attribute='app_api_tokens', default=[]) | flatten | select('mapping'),
-                deployed=ansible_play_hosts | map('extract', hostvars, '__evidence_deployed') | map(attribute='record')) }}
+      {{ lookup('token_check', inventory_dir, reinstated=evidence_reinstated_tokens, tokens=__evidence_tokens,
+                deployed=__evidence_host_records) }}
   run_once: true
   when: __evidence_deploys_tokens

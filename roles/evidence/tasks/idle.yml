@@ -10,7 +10,7 @@
 - name: Check that no runbook is running
   ansible.builtin.assert:
     that: >-
-      __evidence_found.lock.run | default('') == '' or __evidence_found.lock.run == evidence_current_run.name | default('none')
+      __evidence_found.lock.run | default('') in ['', evidence_current_run.name | default('none')]
       or __evidence_found.lock.age_seconds | default(0) | float > evidence_lock_stale_seconds | int
     fail_msg: >-
       {{ __evidence_found.lock.holder | default('') }} has been running {{ __evidence_found.lock.runbook | default('') }} on {{ inventory_hostname }} since

@@ -1,8 +1,16 @@
 # --confirm is needed because the other region's nodes may be loading their first sync. It is safe, because Preflight found their hosts empty.
 - name: Activate the region at the new epoch
   ansible.builtin.command:
-    argv: "{{ ['holdfast', 'region', 'adopt', '--epoch=' ~ recovery_plan.epoch, '--to=' ~ recovery_plan.to, '--confirm=' ~ recovery_plan.region,
-      '--reason=recovered from backups'] + recovery_plan.emptied | map('regex_replace', '^', '--without=') }}"
+    argv: "{{ __recovery_adopt_command + recovery_plan.emptied | map('regex_replace', '^', '--without=') }}"
+  vars:
+    __recovery_adopt_command:
+      - holdfast
+      - region
+      - adopt
+      - --epoch={{ recovery_plan.epoch }}
+      - --to={{ recovery_plan.to }}
+      - --confirm={{ recovery_plan.region }}
+      - --reason=recovered from backups
   register: __recovery_adoption
   run_once: true
   changed_when: true

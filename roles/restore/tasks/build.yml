@@ -19,9 +19,19 @@
 
 - name: Build the data directories for the target time
   ansible.builtin.command:
-    argv: "{{ ['docker', 'run', '--rm'] + __restore_container + ['--volume=' ~ __restore_store ~ ':' ~ __restore_store, restore_image, 'backup', 'restore',
-      '--store', __restore_store, '--to', restore_to, '--into', __restore_staging ~ '/' ~ item.node] }}"
+    argv: "{{ ['docker', 'run', '--rm'] + __restore_container + __restore_build_arguments }}"
   vars:
+    __restore_build_arguments:
+      - --volume={{ __restore_store }}:{{ __restore_store }}
+      - "{{ restore_image }}"
+      - backup
+      - restore
+      - --store
+      - "{{ __restore_store }}"
+      - --to
+      - "{{ restore_to }}"
+      - --into
+      - "{{ __restore_staging }}/{{ item.node }}"
     __restore_store: "{{ '' if item.source == 'host' else __restore_staging ~ '/' ~ item.node ~ '.store' }}{{ item.store }}"
   loop: "{{ __restore_building }}"
   loop_control:

@@ -9,8 +9,15 @@
 
 - name: Activate the region at the new epoch
   holdfast_command:
-    argv: "{{ ['region', 'adopt', '--epoch=' ~ restore_region_plan.adopt, '--reason=' ~ restore_region_reason]
-      + __restore_region_target_option + __restore_region_confirmation + restore_region_without | map('regex_replace', '^', '--without=') }}"
+    argv: >-
+      {{ __restore_region_adopt_command + __restore_region_target_option + __restore_region_confirmation
+         + restore_region_without | map('regex_replace', '^', '--without=') }}
+  vars:
+    __restore_region_adopt_command:
+      - region
+      - adopt
+      - --epoch={{ restore_region_plan.adopt }}
+      - --reason={{ restore_region_reason }}
   register: __restore_region_adopted
   run_once: true
   # A node that has just loaded its data may be briefly unreachable.

@@ -2,9 +2,18 @@
 - name: Plan the restore
   ansible.builtin.set_fact:
     restore_region_planned: >-
-      {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_found') | map(attribute='records') | flatten
-         | restore_region_plan(__restore_region_status.stdout | from_json, restore_region_run, restore_region_to, restore_region_undo,
-                               restore_region_without, restore_region_abandon, restore_region_accept_unseen) }}
+      {{ __restore_region_past
+         | restore_region_plan(__restore_region_status.stdout | from_json, *__restore_region_request) }}
+  vars:
+    __restore_region_past: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_found') | map(attribute='records') | flatten }}
+    __restore_region_request:
+      - "{{ restore_region_run }}"
+      - "{{ restore_region_to }}"
+      - "{{ restore_region_undo }}"
+      - "{{ restore_region_without }}"
+      - "{{ restore_region_abandon }}"
+      - "{{ restore_region_accept_unseen }}"
   run_once: true
 
 - name: Check that the restore is possible

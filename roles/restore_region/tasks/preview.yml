@@ -19,7 +19,10 @@
       ansible.builtin.set_fact:
         __restore_region_comparison: >-
           {{ [{'host': inventory_hostname, 'shortage': __restore_region_loaded.shortage}] if __restore_region_loaded.shortage
-             else __restore_region_compared.results | map(attribute='stdout_lines') | map('last') | map('from_json') | list }}
+             else __restore_region_last_lines | map('from_json') | list }}
+      vars:
+        __restore_region_last_lines: >-
+          {{ __restore_region_compared.results | map(attribute='stdout_lines') | map('last') }}
 
     - name: Combine the comparisons of all hosts
       ansible.builtin.set_fact:

@@ -26,7 +26,7 @@ __restore_region_private:
   - --oom-score-adj=1000
   - "--volume={{ __restore_region_staging }}:{{ __restore_region_staging }}"
   - --entrypoint=redis-server
-__restore_region_options: >-
-  {{ ('--port 0 --daemonize no --appendonly yes --appendfsync always --aof-load-truncated no --aof-timestamp-enabled yes'
-      ~ ' --auto-aof-rewrite-percentage 0 --maxmemory-policy noeviction --hash-max-listpack-value 2048 --unixsocketperm 700')
-     | split + ['--save', ''] }}
+__restore_region_redis_settings: >-
+  --port 0 --daemonize no --appendonly yes --appendfsync always --aof-load-truncated no --aof-timestamp-enabled yes
+  --auto-aof-rewrite-percentage 0 --maxmemory-policy noeviction --hash-max-listpack-value 2048 --unixsocketperm 700
+__restore_region_options: "{{ __restore_region_redis_settings | split + ['--save', ''] }}"

@@ -68,9 +68,14 @@
 
 - name: Record the host's items
   ansible.builtin.set_fact:
-    __verify_items: >-
-      {{ __verify_inside['items'] + __verify_outside['items'] + __verify_backups['items'] + (__verify_image_items if verify_images else [])
-         + __verify_packages.checks | default([])
-         + ([__verify_client_item] if __verify_client_ports else []) + verify_recovery | recovery_items(__verify_inventories) + verify_more_items }}
+    __verify_items: "{{ __verify_item_lists | flatten(levels=1) }}"
   vars:
-    __verify_image_items: "{{ __verify_images.results | map('image_item') | list }}"
+    __verify_item_lists:
+      - "{{ __verify_inside['items'] }}"
+      - "{{ __verify_outside['items'] }}"
+      - "{{ __verify_backups['items'] }}"
+      - "{{ __verify_images.results | map('image_item') | list if verify_images else [] }}"
+      - "{{ __verify_packages.checks | default([]) }}"
+      - "{{ [__verify_client_item] if __verify_client_ports else [] }}"
+      - "{{ verify_recovery | recovery_items(__verify_inventories) }}"
+      - "{{ verify_more_items }}"

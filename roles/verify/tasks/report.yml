@@ -16,9 +16,11 @@
     __verify_reports: "{{ verify_hosts | map('extract', hostvars) | map('host_look') | list }}"
     __verify_inventory:
       host: inventory
-      items: >-
-        {{ [__verify_zones, verify_report_file | dirname | drill_item(now().timestamp(), verify_has_standby | bool),
-            verify_runbooks_directory | runbooks_item(__verify_runbooks)] + (__verify_unwatched if verify_monitors | length == 0 else []) }}
+      items: "{{ __verify_inventory_items + (__verify_unwatched if verify_monitors | length == 0 else []) }}"
+    __verify_inventory_items:
+      - "{{ __verify_zones }}"
+      - "{{ verify_report_file | dirname | drill_item(now().timestamp(), verify_has_standby | bool) }}"
+      - "{{ verify_runbooks_directory | runbooks_item(__verify_runbooks) }}"
     __verify_zones:
       section: High availability
       item: Nodes are in three zones or more
