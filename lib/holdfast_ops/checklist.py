@@ -7,6 +7,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from holdfast.evidence.record_json import RunRecord
+
 SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High availability")
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
 #: Checklist item ID -> displayed title. The IDs are the original titles and must not change: inventories (verify_accepted) and readers of
@@ -153,12 +155,14 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
     return [site, item("The inventory is backed up off-site", problem, "holdfast-deploy kit prints the recovery kit")]
 
 
-def _record(path: Path) -> dict[str, Any]:
+def _record(path: Path) -> RunRecord:
     """Reads a run record. A damaged record counts as a drill that did not pass."""
     try:
-        return dict(json.loads(path.read_text()))
+        record: RunRecord = {}
+        record.update(json.loads(path.read_text()))
+        return record
     except (OSError, ValueError, TypeError):
-        return {"drill": True, "fault": "unknown"}
+        return {"drill": True, "fault": {"kind": "unknown"}}
 
 
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:

@@ -1,11 +1,19 @@
 """Decisions about a host's Redis nodes, such as which vote and whom they replicate. `nodes` comes from the module redis_node_facts."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from holdfast.nodes.guard import RECOVERING, VOTING
 
+if TYPE_CHECKING:  # slow to import
+    from .vault.rotation import StoreResult
+
 Nodes = Sequence[Mapping[str, Any]]
+
+
+class ActiveRegion(TypedDict):
+    epoch: int
+    region: str
 
 
 def roles(nodes: Nodes, standby: bool) -> dict[str, str]:
@@ -24,7 +32,7 @@ def has_voters(report: Mapping[str, Any]) -> bool:
     return any(node["state"] in VOTING for node in report["nodes"].values())
 
 
-def active_regions(nodes: Nodes) -> list[dict[str, Any]]:
+def active_regions(nodes: Nodes) -> list[ActiveRegion]:
     """The active region according to each guard that knows it. A replica has its primary's guard."""
     informed = [node for node in nodes if node["state"] in (*VOTING, RECOVERING) and node["region_epoch"] is not None]
     return [{"epoch": node["region_epoch"], "region": node["region"]} for node in informed]
@@ -44,7 +52,7 @@ def moved_primaries(nodes: Nodes, other_region: Nodes) -> Nodes:
     return [primary for primary in other_region if followed.get(primary["name"]) not in (None, f"{primary['address']}:{primary['port']}")]
 
 
-def rotated_users(store: Mapping[str, Mapping[str, str]]) -> list[dict[str, str]]:
+def rotated_users(store: "StoreResult") -> list[dict[str, str]]:
     """The ACL users whose password has changed, from the result of the action rotation_store."""
     secrets = {user: f"redis_node_{user}_password" for user in ("service", "operator", "replica")}
     old = store["retired"]

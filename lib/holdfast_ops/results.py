@@ -7,8 +7,8 @@ from typing import Any
 Result = Mapping[str, Any]
 
 
-def stdout_json(result: Result) -> dict[str, Any] | None:
-    """The JSON object that the command printed, if any."""
+def stdout_json(result: Result) -> Any:
+    """The JSON object that the command printed, or None. Callers declare its type."""
     stdout = result.get("stdout") or ""
     return json.loads(stdout) if stdout.startswith("{") else None
 

@@ -14,17 +14,20 @@ EVERYWHERE = ("bin", "cli", "lib", *ANSIBLE)
 #: Ansible reads these directories only next to a playbook, so playbooks/ and runbooks/ both need them.
 LINKS = {"playbooks/callback_plugins", "runbooks/callback_plugins", "runbooks/group_vars"}
 IMPORT = r"^ *(from|import) "
+TYPES_ONLY = r"(?m)^if TYPE_CHECKING:.*\n(    .*\n)+"
 
 
-def grep(root: Path, directories: tuple[str, ...], pattern: str) -> list[str]:
+def grep(root: Path, directories: tuple[str, ...], pattern: str, ignore: str = "") -> list[str]:
     files = [path for name in directories for path in root.glob(f"{name}/**/*") if path.is_file() and path.suffix in ("", ".py", ".yml")]
-    return [str(path.relative_to(root)) for path in files if re.search(pattern, path.read_text(), re.M)]
+    texts = {path: re.sub(ignore, "", path.read_text()) if ignore else path.read_text() for path in files}
+    return [str(path.relative_to(root)) for path, text in texts.items() if re.search(pattern, text, re.M)]
 
 
 def imports_run_one_way(root: Path) -> list[str]:
     return [
         *grep(root, ("lib", *ANSIBLE), IMPORT + "(holdfast_cli|control_container)"),
-        *grep(root, ("app/src", "client/src", "roles/*/library", "roles/*/module_utils"), IMPORT + r"holdfast_(ops|cli)\b"),
+        *grep(root, ("app/src", "client/src"), IMPORT + r"holdfast_(ops|cli)\b"),
+        *grep(root, ("roles/*/library", "roles/*/module_utils"), IMPORT + r"holdfast(_ops)?\b", ignore=TYPES_ONLY),
     ]
 
 
@@ -59,12 +62,14 @@ GOOD = {
     "lib/bootstrap.py": "sys.path[:0] = []\n",
     "lib/holdfast_ops/plan.py": "from holdfast.nodes.status import majority\nneeded = majority(count)\n",
     "plugins/lookup/plan.py": 'run_path(f"{here.parents[2]}/lib/bootstrap.py")\nfrom holdfast_ops import plan\n',
+    "roles/lamp/library/lamp.py": "if TYPE_CHECKING:\n    from holdfast.plan import Plan\n",
     "roles/lamp/meta/main.yml": "dependencies: [_common]\n",
 }
 BREAKS: list[Break] = [
     (imports_run_one_way, "lib/holdfast_ops/late.py", "", "def f():\n    import holdfast_cli.progress\n"),
     (imports_run_one_way, "plugins/lookup/plan.py", "holdfast_ops", "holdfast_cli"),
     (imports_run_one_way, "roles/lamp/library/lamp.py", "", "from holdfast_ops import plan\n"),  # hosts do not have the library
+    (imports_run_one_way, "roles/lamp/library/lamp.py", "TYPE_CHECKING", "True"),
     (only_the_bootstrap_edits_the_import_path, "bin/tool", "", "sys.path.insert(0, 'cli')\n"),
     (plugins_run_the_bootstrap, "plugins/lookup/plan.py", "parents[2]", "parents[3]"),
     (plugins_run_the_bootstrap, "plugins/lookup/plan.py", "run_path", "import holdfast_ops\nrun_path"),

@@ -1,8 +1,9 @@
 """Checks drill records against the limits, and computes the median and maximum of each metric. Does no I/O."""
 
 import statistics
-from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
+
+from holdfast.evidence.record_json import RunRecord
 
 #: Each metric must be below its limit, or zero if the limit is zero.
 LIMITS: dict[str, dict[str, float]] = {
@@ -32,7 +33,7 @@ class Drill:
     phases: dict[str, tuple[float, float]] = field(default_factory=dict)
 
 
-def read(record: Mapping[str, object], evidence: str) -> Drill:
+def read(record: RunRecord, evidence: str) -> Drill:
     """Parse a record.json. Raises ValueError unless it is from a failover or failback."""
     phases = record.get("phases")
     if not isinstance(phases, list) or record.get("runbook") not in LIMITS:
@@ -46,7 +47,7 @@ def read(record: Mapping[str, object], evidence: str) -> Drill:
         str(record["runbook"]),
         evidence,
         str(record.get("verdict")),
-        [str(reason) for reason in record.get("reasons") or []],  # type: ignore[attr-defined]
+        [str(reason) for reason in record.get("reasons") or []],
         measured,
         {str(phase["title"]): (float(phase["seconds"]), float(phase["ansible_seconds"])) for phase in phases},
     )

@@ -11,8 +11,9 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
+from holdfast.evidence.record_json import RunRecord
 from holdfast_ops import paths
 from holdfast_ops.environment import ansible
 from holdfast_ops.errors import Problem, last_lines
@@ -23,6 +24,9 @@ from holdfast_ops.runbook import summary
 from .. import playbook, smoke_test
 from ..progress import Report, explained
 from . import edges, hosts
+
+if TYPE_CHECKING:  # slow to import
+    from holdfast.region.status_json import NodeStatus, RegionStatus
 
 EVIDENCE = paths.STATE / "evidence"
 #: Timeouts: for a busy edge to report ready, for a region to boot, and for a full resync of two million keys.
@@ -37,7 +41,7 @@ class Run:
     """A finished drill."""
 
     directory: Path
-    record: dict[str, Any]
+    record: RunRecord
 
 
 def main(automatic: bool = False) -> int:
@@ -205,11 +209,14 @@ def host_in(lab: hosts.Lab, region: str) -> hosts.Host:
     return next(host for host in lab.hosts if host.serves and host.region == region)
 
 
-def node_status(lab: hosts.Lab, region: str) -> dict[str, dict[str, Any]]:
+def node_status(lab: hosts.Lab, region: str) -> "dict[str, NodeStatus]":
     """The region's nodes by name, from `holdfast region status`; empty if that fails."""
     command = [*hosts.ssh_command(lab, host_in(lab, region)), "sudo", "holdfast", "region", "status"]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
-    return dict(json.loads(done.stdout)["nodes"]) if done.returncode == 0 else {}
+    if done.returncode != 0:
+        return {}
+    status: RegionStatus = json.loads(done.stdout)
+    return status["nodes"]
 
 
 def in_sync(lab: hosts.Lab, region: str, role: str, keys: int = 0) -> bool:
@@ -221,7 +228,7 @@ def in_sync(lab: hosts.Lab, region: str, role: str, keys: int = 0) -> bool:
     return len(nodes) == 3 and all(
         (node.get("role"), node.get("state"), node.get("link")) == (role, "member", "-" if role == "primary" else "up")
         and int(node.get("keys") or 0) >= keys
-        and (role == "primary" or (node.get("lag_seconds") is not None and node["lag_seconds"] < LAG_SECONDS))
+        and (role == "primary" or ((lag := node.get("lag_seconds")) is not None and lag < LAG_SECONDS))
         for node in nodes.values()
     )
 

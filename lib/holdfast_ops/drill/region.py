@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from holdfast.region.plan import has_quorum
+from holdfast.region.status_json import NodeStatus, RegionStatus
 
 Record = Mapping[str, Any]
 MAX_LAG_SECONDS = 5.0
@@ -14,7 +15,7 @@ MAX_LAG_SECONDS = 5.0
 UNFIT_INSTANCE = ("draining", "log_blocked")
 
 
-def _replica_problem(name: str, node: Record, accepted_seconds: float) -> str:
+def _replica_problem(name: str, node: NodeStatus, accepted_seconds: float) -> str:
     lag = node.get("lag_seconds")
     if node.get("role") != "replica":
         return f"{name} is not a replica"
@@ -31,7 +32,7 @@ def _reached_an_instance(response: Record) -> bool:
 
 
 def drill_region_problems(
-    status: Record, active: str, health: Sequence[Sequence[Record]], without: Sequence[str], accepted_seconds: float
+    status: RegionStatus, active: str, health: Sequence[Sequence[Record]], without: Sequence[str], accepted_seconds: float
 ) -> list[str]:
     """Why the standby could not take over within seconds.
 

@@ -6,16 +6,30 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from holdfast.nodes.status import majority
+from holdfast.region.status_json import RegionStatus
+
+from ..refusal import Refusal
+from ..region.layout import Edge, Regions
 
 Record = Mapping[str, Any]
 MODES = ("cp", "ap")
 
 
-def _status(report: Record) -> Record:
-    return json.loads(report["status"]["stdout"]) if report["status"].get("rc") == 0 else {}
+class ZoneDrillPlan(Refusal):
+    region: str
+    host: str  # the host to take down
+    edge: list[str | int | None]  # its edge's address and CP port
+    urls: dict[str, str]  # its edge's URL by mode
+    left: list[str]  # the nodes that keep serving
+    writers: list[str]  # the probe's clients, as <zone>-<mode>
+    probe_options: list[str]  # for `holdfast probe run`
 
 
-def _problems(edge: Record, report: Record | None) -> list[str]:
+def _status(report: Record) -> RegionStatus | None:
+    return json.loads(report["status"]["stdout"]) if report["status"].get("rc") == 0 else None
+
+
+def _problems(edge: Edge, report: Record | None) -> list[str]:
     """The problems that one zone reports. Every zone is checked, because the link between two survivors may be down."""
     host = edge["host"]
     if not report or not (status := _status(report)):
@@ -35,13 +49,13 @@ def _problems(edge: Record, report: Record | None) -> list[str]:
 
 
 def drill_zone_plan(
-    reports: Mapping[str, Record], zone: str, regions: Mapping[str, Record], edges: Mapping[str, Sequence[Record]], fallbacks: Record
-) -> dict[str, Any]:
-    """Returns the plan for a zone drill, or a dict with only `refusal` if the drill must not run.
+    reports: Mapping[str, Record], zone: str, regions: Regions, edges: Mapping[str, Sequence[Edge]], fallbacks: Record
+) -> ZoneDrillPlan | Refusal:
+    """Returns the plan for a zone drill, or a refusal if the drill must not run.
 
     `reports` has, for each reachable host, the results of `holdfast region status` and of its edge's CP and AP health checks.
     """
-    active = {status["region"] for status in map(_status, reports.values()) if status.get("serving_epoch")}
+    active = {status["region"] for status in map(_status, reports.values()) if status and status.get("serving_epoch")}
     if len(active) != 1:
         return {"refusal": f"A zone drill needs exactly one active region, and found {len(active)}. Run `sudo holdfast health` on a host"}
     [region] = active

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 
 from holdfast.nodes.guard import VOTING
+from holdfast.region.status_json import NodeStatus, RegionStatus
 
 from ..results import Result, stdout_json
 
@@ -13,11 +14,11 @@ def node_problems(result: Result, names: Sequence[str]) -> list[str]:
 
     Only an active region's nodes must vote. They need confirmation after a restart only if there is a second region.
     """
-    status = stdout_json(result) or {}
+    status: RegionStatus | None = stdout_json(result)
     problems = []
     for name in names:
-        node = status.get("nodes", {}).get(name, {})
-        if not node.get("reachable"):
+        node: NodeStatus = status.get("nodes", {}).get(name, {}) if status else {}
+        if not status or not node.get("reachable"):
             problems.append(f"{name} is unreachable")
         elif node["role"] == "replica":
             if node["link"] != "up":

@@ -6,18 +6,40 @@ it stops one of these that works now, so a broken host can always be taken down.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import NamedTuple, TypedDict
 
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
 from holdfast.nodes.switch import latest
-from holdfast.region.auto import BLOCKED, PAUSED
+from holdfast.region.auto import BLOCKED, PAUSED, AutoStatus
 from holdfast.region.lease import ARMED, LEASE_SEC
+from holdfast.region.status_json import NodeStatus, RegionStatus
 
-Record = Mapping[str, Any]
+from ..region.layout import Regions
+
 #: The states of `holdfast region auto` in which the witness names the active region. A blank witness shows as off.
 WITNESS_GRANTS = (ARMED, PAUSED, BLOCKED)
 HEALTH = "`holdfast-deploy health -i INVENTORY` shows what is down and how to start it"
+
+
+class HostReport(TypedDict):
+    """What works, as the module upkeep_probe sees it from one host."""
+
+    status: RegionStatus  # empty if the host has none
+    auto: AutoStatus
+    switches: list[str]  # each local node's automatic failover switch
+    modes: list[str]  # the modes that its edge serves
+    name_servers: dict[str, bool]  # whether each one answers
+
+
+class ProbeResult(TypedDict):
+    item: str  # the host
+    report: HostReport
+
+
+class Assessment(TypedDict):
+    refusals: list[str]
+    missing: list[str]  # the plan's lines on what has no substitute
 
 
 class Finding(NamedTuple):
@@ -37,11 +59,11 @@ class Outage:
         return host in self.parts or f"{host}/{service}" in self.parts
 
 
-def _votes(node: Record) -> bool:
+def _votes(node: NodeStatus) -> bool:
     return node.get("role") == "primary" and node.get("state") in VOTING
 
 
-def _voters(status: Record) -> set[str]:
+def _voters(status: RegionStatus) -> set[str]:
     """A restarted node needs confirmation only if there is a second region."""
     return {
         name
@@ -53,7 +75,7 @@ def _voters(status: Record) -> set[str]:
 class Deployment:
     """The inventory's layout, and what works according to each host's report (module upkeep_probe)."""
 
-    def __init__(self, reports: Mapping[str, Record], regions: Mapping[str, Record], witness: str) -> None:
+    def __init__(self, reports: Mapping[str, HostReport], regions: Regions, witness: str) -> None:
         self.reports, self.regions, self.witness = reports, regions, witness
         self.statuses = [report["status"] for report in reports.values() if report["status"]]
         serving = [(status["serving_epoch"], status["region"]) for status in self.statuses if status["serving_epoch"]]
@@ -109,7 +131,7 @@ class Deployment:
         else:
             yield Finding("DNS LOOKUPS FAIL: there is no other name server")
 
-    def _lease_sources(self, report: Record, outage: Outage) -> list[str]:
+    def _lease_sources(self, report: HostReport, outage: Outage) -> list[str]:
         """The sources that one zone reaches. See holdfast.region.lease."""
         peers = report["status"]["peers"]
         replicas = {name for name, peer in peers.items() if peer.get("role") == "replica"} - self._stopped_nodes(outage, active=False)
@@ -139,10 +161,8 @@ class Deployment:
             yield Finding("there is no witness, and leases depend on the standby")
 
 
-def upkeep_remaining(
-    results: Sequence[Record], outages: Sequence[Sequence[str]], regions: Mapping[str, Record], witness: str
-) -> dict[str, list[str]]:
-    """Judges each of ``outages`` separately. Returns ``refusals``, and ``missing``: the plan's lines on what has no substitute.
+def upkeep_remaining(results: Sequence[ProbeResult], outages: Sequence[Sequence[str]], regions: Regions, witness: str) -> Assessment:
+    """Judges each of ``outages`` separately.
 
     ``results``: those of a loop of upkeep_probe over the hosts. ``witness``: its host, or empty.
     """

@@ -1,11 +1,37 @@
 """The filter `upkeep_replacement`: plans the replacement of a host, or refuses it."""
 
-from typing import Any
+from typing import TypedDict
 
-Node = dict[str, Any]
+from ..refusal import Refusal
+from ..region.layout import Access, Node, Regions
 
 
-def _not_this_host(host: str, address: str, region: str, nodes: list[str], state: dict[str, Any]) -> str:
+class HostState(TypedDict):
+    """The result of the module upkeep_look, which describes the fields."""
+
+    deployed: bool
+    work: str
+    restart: str
+    control: bool
+    recorded: list[str]
+    region: str
+    nodes: dict[str, str]
+    access: dict[str, Access]
+
+
+class ReplacementPlan(Refusal):
+    host: str
+    region: str  # empty if the host has no nodes
+    nodes: list[str]
+    others: list[Node]  # the region's other nodes
+    lives: bool  # it is still the old machine, which must be drained before an empty one replaces it
+    before: str  # the old machine's address, if the inventory has a new one
+    before_ssh: str  # likewise, its SSH host
+    asked: str  # another reachable host of the region
+    votes: bool  # the region is active
+
+
+def _not_this_host(host: str, address: str, region: str, nodes: list[str], state: HostState) -> str:
     """Refuses an address that leads to a different deployed host, which would otherwise be drained or overwritten."""
     others = sorted(set(state["recorded"]) - set(nodes))
     if not others and state["region"] in ("", region):
@@ -15,15 +41,9 @@ def _not_this_host(host: str, address: str, region: str, nodes: list[str], state
 
 
 def upkeep_replacement(
-    states: dict[str, dict[str, Any]], host: str, addresses: dict[str, str], regions: dict[str, dict[str, list[Node]]], serving: str
-) -> dict[str, Any]:
-    """Returns the plan for replacing ``host``:
-
-    - ``region``, ``nodes``: its region and nodes, or empty. ``others``: the region's other nodes
-    - ``lives``: it is still the old machine, which must be drained before an empty one replaces it
-    - ``before``, ``before_ssh``: the old machine's address and SSH host, if the inventory has a new address
-    - ``asked``: another reachable host of its region. ``votes``: whether its region is active
-    - ``refusal``: the cause and fix, or empty
+    states: dict[str, HostState], host: str, addresses: dict[str, str], regions: Regions, serving: str
+) -> ReplacementPlan:
+    """Returns the plan for replacing ``host``.
 
     ``states`` has the result of upkeep_look for each reachable host. ``serving`` is the active region, or empty.
     """
@@ -38,7 +58,7 @@ def upkeep_replacement(
     known = states[peer]["nodes"] if peer else {}
     places = [known[node["name"]].rpartition(":")[0] for node in nodes if node["name"] in known]
     moved = [place for place in places if place not in [node["address"] for node in nodes]]
-    access = states[peer].get("access", {}).get(names[0], {}) if moved else {}
+    access: Access = states[peer].get("access", {}).get(names[0], {}) if moved else {}
     twins = sorted(name for name, other in addresses.items() if other == address and name != host)
 
     refusal = ""
@@ -69,7 +89,7 @@ def upkeep_replacement(
     }
 
 
-def replacement_steps(plan: dict[str, Any], address: str, only_here: list[str]) -> list[str]:
+def replacement_steps(plan: ReplacementPlan, address: str, only_here: list[str]) -> list[str]:
     """The plan as lines for the confirmation prompt. ``only_here`` describes the data that no other host has."""
     host, nodes, steps = plan["host"], ", ".join(plan["nodes"]), []
     if plan["lives"] and nodes:

@@ -1,12 +1,27 @@
 """The filter `upkeep_chosen`: selects the hosts to update."""
 
-from typing import Any
+from typing import TypedDict
 
 #: How many package names the plan shows per host.
 SHOWN_PACKAGES = 4
 
 
-def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
+class PendingWork(TypedDict):
+    packages: list[str]
+    restart: str  # why the host needs a reboot, or empty
+    begun: bool  # an interrupted run has left its marker here
+
+
+class UpdatePlan(TypedDict):
+    hosts: list[str]  # the hosts to update, in order
+    lines: list[str]
+    there: list[str]  # all reachable hosts
+    goes_on: bool  # this resumes an interrupted run
+    rest: str  # a sentence on the skipped hosts, or empty
+    outages: list[list[str]]  # for upkeep_outages
+
+
+def _line(host: str, todo: PendingWork, reboot: str) -> str:
     packages, parts = todo["packages"], []
     if packages:
         more = ", ..." if len(packages) > SHOWN_PACKAGES else ""
@@ -20,7 +35,7 @@ def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
     return f"{host}: {'; '.join(parts) or 'return to service after an interrupted run'}"
 
 
-def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any]:
+def upkeep_chosen(todo: dict[str, PendingWork], reboot: str) -> UpdatePlan:
     """Selects the hosts to update.
 
     ``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".

@@ -1,19 +1,56 @@
 """Plans which nodes join and leave, by comparing the inventory with the hosts' deployed configuration."""
 
-from typing import Any
+from typing import NotRequired, TypedDict
 
 from holdfast.nodes.status import majority
 
-Table = dict[str, dict[str, Any]]
+from ..redis_nodes import ActiveRegion
+from ..refusal import Refusal
+from .layout import Access, Node, Region, Regions
+
 #: Region -> node -> address:port.
 Endpoints = dict[str, dict[str, str]]
 
 
-def _endpoint(node: dict[str, Any]) -> str:
+class ChangeMarker(TypedDict, total=False):
+    """What hosts store while a change is unfinished. Empty otherwise."""
+
+    changing: list[str]  # the nodes that join or leave
+    places: Endpoints
+    left: list[str]  # the departing nodes that have handed over their data
+    access: dict[str, dict[str, Access]]  # by region and node
+
+
+class HostReport(TypedDict):
+    """What is deployed on a host."""
+
+    region: str
+    nodes: dict[str, str]  # node -> address:port
+    access: NotRequired[dict[str, Access]]
+    serving: list[ActiveRegion]  # according to each of its nodes
+    note: ChangeMarker
+
+
+class MembershipPlan(Refusal):
+    begun: bool  # this resumes an unfinished change
+    serving: str  # the active region
+    asked: str  # the host that runs the change
+    wanted: list[str]  # the nodes afterwards
+    leaving: list[str]
+    without: list[str]  # the departing nodes that are lost, or have already left
+    leaving_hosts: dict[str, str]  # address -> a host of its region whose SSH settings to use
+    ssh_hosts: dict[str, str]  # public address -> SSH host
+    during: Regions  # includes the departing nodes
+    after: Regions
+    note: ChangeMarker
+    lines: list[str]
+
+
+def _endpoint(node: Node) -> str:
     return f"{node['address']}:{node['port']}"
 
 
-def _known(hosts: Table) -> Endpoints:
+def _known(hosts: dict[str, HostReport]) -> Endpoints:
     """The nodes' addresses according to the hosts' app settings and the marker of an unfinished change."""
     known: Endpoints = {}
     for host in hosts.values():
@@ -22,9 +59,9 @@ def _known(hosts: Table) -> Endpoints:
     return known
 
 
-def _access(hosts: Table) -> dict[str, Table]:
+def _access(hosts: dict[str, HostReport]) -> dict[str, dict[str, Access]]:
     """Region -> node -> ``ssh`` and ``public_address`` of its host, where they differ from the node's address."""
-    access: dict[str, Table] = {}
+    access: dict[str, dict[str, Access]] = {}
     for host in hosts.values():
         for region, nodes in (*host["note"].get("access", {}).items(), (host["region"], host.get("access", {}))):
             if nodes:
@@ -32,7 +69,7 @@ def _access(hosts: Table) -> dict[str, Table]:
     return access
 
 
-def _with_leaving(region: dict[str, Any], endpoints: dict[str, str], access: Table, leaving: list[str]) -> dict[str, Any]:
+def _with_leaving(region: Region, endpoints: dict[str, str], access: dict[str, Access], leaving: list[str]) -> Region:
     """Returns the region with its departing nodes added.
 
     A host that is no longer in the inventory is named by its public address, because both regions may use the same private one.
@@ -42,10 +79,10 @@ def _with_leaving(region: dict[str, Any], endpoints: dict[str, str], access: Tab
         address, _, port = endpoints[name].rpartition(":")
         host = homes.get(address) or access.get(name, {}).get("public_address", address)
         nodes.append({"name": name, "host": host, "address": address, "port": int(port)})
-    return dict(region) | {"nodes": nodes}
+    return {**region, "nodes": nodes}
 
 
-def _refusal(regions: Table, known: Endpoints, wanted: set[str], changing: set[str], begun: bool) -> str:
+def _refusal(regions: Regions, known: Endpoints, wanted: set[str], changing: set[str], begun: bool) -> str:
     if len(wanted) < 3 or len(wanted) % 2 == 0:
         return f"The inventory has {len(wanted)} nodes. Use 3, 5 or 7: fewer tolerate no failure, and an even number adds no tolerance"
     for name, region in regions.items():
@@ -73,11 +110,10 @@ def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list
     return [f"{', '.join(sorted(names))}: {what}" for what, names in groups if names]
 
 
-def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, Any]:
+def membership_plan(hosts: dict[str, HostReport], regions: Regions, gone: list[str]) -> MembershipPlan | Refusal:
     """Returns the plan with an empty ``refusal``, or only a ``refusal``.
 
-    ``hosts`` has, by name: the deployed ``region``, ``nodes`` and ``access``, the change marker (``note``), and the active region according
-    to its nodes (``serving``). ``gone`` lists the addresses of departing hosts that are permanently lost.
+    ``gone`` lists the addresses of departing hosts that are permanently lost.
     """
     reports = [one for host in hosts.values() for one in host["serving"]]
     serving = max(reports, key=lambda one: one["epoch"])["region"] if reports else ""
@@ -107,7 +143,7 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
         "wanted": sorted(wanted),
         "leaving": leaving,
         "without": sorted({*without, *left}),
-        "leaving_hosts": reached,  # address -> a host of its region whose SSH settings to use
+        "leaving_hosts": reached,
         "ssh_hosts": {one["public_address"]: one["ssh"] for nodes in access.values() for one in nodes.values()},
         "during": during,
         "after": regions,

@@ -11,10 +11,12 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, TypedDict
 
 from holdfast.nodes.guard import FENCED, VOTING
 from holdfast.nodes.status import majority
+
+from ..region.layout import PlacedNode, Regions
 
 #: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the others.
 STALE_SECONDS = 900
@@ -22,7 +24,48 @@ STALE_SECONDS = 900
 #: clients may still hold versions from them.
 EPOCH_MARGIN = 10
 MORE_ADVICE = {"Empty": ", and that the hosts have their old names", "Damaged": ", or choose an earlier -e to=<time>"}
-Record = dict[str, Any]
+
+
+class RecoveryPlan(TypedDict, total=False):
+    """Hosts store the plan, so that an interrupted recovery can resume. A refused plan has only `refusal`."""
+
+    refusal: str
+    region: str
+    epoch: int  # the region epoch at which the region is activated
+    to: str  # the requested time, or "newest"
+    ends: str  # the time of the newest restored data
+    restored: list[str]  # the nodes that get their own backup
+    emptied: list[str]  # the nodes that are refilled from those
+    replicas: list[str]  # the other region's nodes
+    uploaded: float  # Unix time of the newest upload; a later one shows that an old host is still running
+    certificate: str  # the edges' ACME chain from the backups, or empty
+    activated: bool
+    lines: list[str]
+
+
+class RecoveryHost(TypedDict):
+    name: str
+    unused: bool  # none of its nodes has been in use
+    record: RecoveryPlan  # stored by an earlier run, or empty
+
+
+class Progress(TypedDict):
+    plan: RecoveryPlan  # an earlier run's plan if it activated the region, else empty
+    region: str  # the region that it began to restore, or empty
+    used: list[str]  # the hosts that hold other data
+
+
+class SurveyedNode(PlacedNode, total=False):
+    """A node's backups, as the module recovery_survey describes them. An unreadable one has the last three fields."""
+
+    listing: str
+    uploaded: float
+    newest: Mapping[str, Any]
+    chosen: Mapping[str, Any] | None
+    certificate: str
+    problem: str
+    kind: str
+    fix: str
 
 
 @dataclass(frozen=True)
@@ -57,13 +100,10 @@ class Backup:
         return cls(region, node, (int(guard["region_epoch"]), voting), primary, min(ends, limit), facts["keys"])
 
 
-def recovery_progress(hosts: Sequence[Record]) -> Record:
-    """Determines how far an earlier recovery got. Each of `hosts` has `name`, `unused`, and that run's `record`, which may be empty.
-
-    Returns "plan" if that run activated the region, "region" if it began restoring one, and "used": the hosts that hold other data.
-    """
+def recovery_progress(hosts: Sequence[RecoveryHost]) -> Progress:
+    """Determines how far an earlier recovery got."""
     records = [host["record"] for host in hosts if host["record"]]
-    plan: Record = next((record for record in records if record["activated"]), {})
+    plan = next((record for record in records if record["activated"]), None)
     if plan:
         lines = [f"{plan['region']} has already been restored: leave its data as it is, and finish the deployment"]
         return {"plan": {**plan, "lines": lines}, "region": plan["region"], "used": []}
@@ -71,7 +111,7 @@ def recovery_progress(hosts: Sequence[Record]) -> Record:
     return {"plan": {}, "region": records[0]["region"] if records else "", "used": used}
 
 
-def recovery_nodes(regions: Mapping[str, Record], without: object) -> list[Record]:
+def recovery_nodes(regions: Regions, without: object) -> list[PlacedNode]:
     """The nodes of both regions whose backups are read. `without` names hosts, nodes, or <host>/<node>."""
     return [
         {"name": node["name"], "host": node["host"]}
@@ -81,7 +121,7 @@ def recovery_nodes(regions: Mapping[str, Record], without: object) -> list[Recor
     ]
 
 
-def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: str, without: object, begun_in: str) -> Record:
+def recovery_plan(found: Sequence[SurveyedNode], regions: Regions, to: str, without: object, begun_in: str) -> RecoveryPlan:
     """Plans the recovery from `found`, the result of recovery_survey.
 
     Returns either a "refusal", or the plan with "lines" to show to the operator.
@@ -90,7 +130,7 @@ def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: st
     known = {name for region in regions.values() for node in region["nodes"] for name in _names(node)}
     if unknown := [word for word in _words(without) if word not in known]:
         return {"refusal": f"without names {', '.join(unknown)}; the hosts are {', '.join(region_of)}"}
-    if any("problem" in node for node in found):
+    if any(node.get("problem") is not None for node in found):
         return {"refusal": _unreadable(found, _words(without))}
     limit = math.inf if to == "newest" else datetime.fromisoformat(to).timestamp()
     backups = [b for node in found if node["chosen"] and (b := Backup.of(region_of[node["host"]], node["name"], node["chosen"], limit))]
@@ -127,7 +167,7 @@ def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: st
     }
 
 
-def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Backup]:
+def _majority(backups: list[Backup], regions: Regions) -> list[Backup]:
     """Selects the backups to restore: the recent ones of the newest era for which a majority of one region's nodes has a backup.
 
     If both regions have such a majority, the primaries' backups are preferred.
@@ -143,8 +183,8 @@ def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Back
     return groups[max(enough)] if enough else []
 
 
-def _unreadable(found: Sequence[Record], without: list[str]) -> str:
-    failed = [node for node in found if "problem" in node]
+def _unreadable(found: Sequence[SurveyedNode], without: list[str]) -> str:
+    failed = [node for node in found if node.get("problem") is not None]
     problems = "; ".join(dict.fromkeys(node["problem"] for node in failed))
     fixes = list(dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed))
     if len(failed) < len(found):
@@ -153,7 +193,7 @@ def _unreadable(found: Sequence[Record], without: list[str]) -> str:
     return f"{'. '.join(fixes)}. The backups cannot be read: {problems}"
 
 
-def _no_majority(found: Sequence[Record], to: str) -> str:
+def _no_majority(found: Sequence[SurveyedNode], to: str) -> str:
     ends = ", ".join(f"{node['host']}/{node['name']} {_shown(node['newest']['moment'])}" for node in found)
     wanted = "recent backups" if to == "newest" else f"backups that cover {to}"
     return (
@@ -162,7 +202,7 @@ def _no_majority(found: Sequence[Record], to: str) -> str:
     )
 
 
-def _names(node: Mapping[str, str]) -> set[str]:
+def _names(node: PlacedNode) -> set[str]:
     return {node["name"], node["host"], f"{node['host']}/{node['name']}"}
 
 

@@ -1,17 +1,50 @@
 """Filters that plan a region restore: which run to resume, which epochs to use, and which writes it would undo."""
 
 import re
-from typing import Any
+from typing import Any, TypedDict
 
 from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
+from holdfast.region.status_json import NodeStatus, RegionStatus
 
 from ..region.plan import region_has_quorum
 
 TIMESTAMP = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z")
 
 
-def restore_region_unfinished(records: list[dict[str, Any]], status: dict[str, Any]) -> dict[str, Any]:
+class RestorePlan(TypedDict):
+    run: str  # this run, or the unfinished one that it resumes
+    to: str  # the target time. Exactly one of `to`, `undo` and `abandon` is set
+    undo: str  # the run to roll back
+    abandon: str  # the unfinished run to cancel
+    without: list[str]  # permanently lost nodes
+    fence: int  # the region epoch for fencing
+    adopt: int  # the region epoch for reactivating
+    fenced_at: int  # the fence epoch of the run that is being undone
+    begun: bool  # this resumes an unfinished run
+    adopted: bool  # some node votes at the `adopt` epoch, so no more data is swapped
+    serves: bool  # a majority does, including a member, so reactivation is complete
+    voting: bool  # the run has begun, but nodes vote without having been adopted
+    followers: list[str]  # the other region's nodes that are replicating
+    others: list[str]  # its remaining nodes
+    lines: list[str]
+    refusals: list[str]
+
+
+class RestoreRecord(TypedDict, total=False):
+    """What each host stores of a RestorePlan, to resume or undo it. Older records lack `without` and `adopt`."""
+
+    run: str
+    to: str
+    undo: str
+    without: list[str]
+    fence: int
+    adopt: int
+    ended: bool
+    abandoned: bool
+
+
+def restore_region_unfinished(records: list[RestoreRecord], status: RegionStatus) -> RestoreRecord:
     """The record of the unfinished restore, or {}. ``records`` come from all hosts of the region that reported ``status``.
 
     A run has ended if any host says so, because others may have been down. It is also obsolete once a node votes above its target epoch, or
@@ -19,65 +52,57 @@ def restore_region_unfinished(records: list[dict[str, Any]], status: dict[str, A
     """
     ended = {record["run"] for record in records if record.get("ended")}
     left = [record for record in records if record["run"] not in ended and not _is_obsolete(record, status)]
-    return max(left, key=_adopt, default={})
+    return max(left, key=_adopt) if left else {}
 
 
-def _adopt(record: dict[str, Any]) -> int:
+def _epoch(node: NodeStatus) -> int:
+    return int(node["region_epoch"] or 0)
+
+
+def _adopt(record: RestoreRecord) -> int:
     return int(record.get("adopt") or int(record["fence"]) + 1)
 
 
-def _is_obsolete(record: dict[str, Any], status: dict[str, Any]) -> bool:
-    def votes(node: dict[str, Any]) -> bool:
+def _is_obsolete(record: RestoreRecord, status: RegionStatus) -> bool:
+    def votes(node: NodeStatus) -> bool:
         return node.get("state") in VOTING
 
     own, all_nodes = list(status["nodes"].values()), [*status["nodes"].values(), *status["peers"].values()]
-    others = [n for n in all_nodes if n.get("region") not in (None, status["region"]) and int(n["region_epoch"]) >= int(record["fence"])]
-    above = any(votes(node) and int(node["region_epoch"]) > _adopt(record) for node in all_nodes)
+    others = [n for n in all_nodes if n.get("region") not in (None, status["region"]) and _epoch(n) >= int(record["fence"])]
+    above = any(votes(node) and _epoch(node) > _adopt(record) for node in all_nodes)
     return above or any(votes(node) or (node in own and node["role"] == "replica") for node in others)
 
 
-def _own_primaries(status: dict[str, Any]) -> list[dict[str, Any]]:
+def _own_primaries(status: RegionStatus) -> list[NodeStatus]:
     return [node for node in status["nodes"].values() if node.get("role") == "primary" and node.get("region") == status["region"]]
 
 
-def _is_adopted(node: dict[str, Any], adopt: int) -> bool:
+def _is_adopted(node: NodeStatus, adopt: int) -> bool:
     """Whether the node votes with the restored data. Only ``history`` proves that, because a lifted fence may have the same epoch."""
-    return node["state"] in VOTING and int(node["region_epoch"]) == node.get("history") == adopt
+    return node["state"] in VOTING and _epoch(node) == node.get("history") == adopt
 
 
-def _is_settled(status: dict[str, Any], adopt: int) -> bool:
+def _is_settled(status: RegionStatus, adopt: int) -> bool:
     """Whether `holdfast region adopt` has finished.
 
     Promoted nodes show only that the command began. If it missed a node, no restored key is readable.
     """
-    members = [node for node in _own_primaries(status) if node.get("state") == "member" and int(node["region_epoch"]) == adopt]
+    members = [node for node in _own_primaries(status) if node.get("state") == "member" and _epoch(node) == adopt]
     return region_has_quorum(status) and bool(members)
 
 
 def restore_region_plan(
-    records: list[dict[str, Any]],
-    status: dict[str, Any],
+    records: list[RestoreRecord],
+    status: RegionStatus,
     run: str,
     to: str,
     undo: str,
     without: list[str],
     abandon: str = "",
     accept_unseen: str = "",
-) -> dict[str, Any]:
-    """Plans a restore (``to``), an ``undo`` or an ``abandon``. ``records`` come from all hosts of the region.
-
-    Besides "run", "to", "undo", "without" and "abandon", the result has:
-
-    - "fence", "adopt": the region epochs for fencing and for reactivating
-    - "fenced_at": the fence epoch of the run that is being undone
-    - "begun": this resumes an unfinished run
-    - "adopted": some node votes at the "adopt" epoch, so no more data is swapped
-    - "serves": a majority does, including a member, so reactivation is complete
-    - "voting": the run has begun, but nodes vote without having been adopted
-    - "followers", "others": the other region's nodes that are replicating, and those that are not
-    - "lines", "refusals": text for the operator
-    """
-    begun, wanted = restore_region_unfinished(records, status), {"to": to, "undo": undo, "without": sorted(without)}
+) -> RestorePlan:
+    """Plans a restore (``to``), an ``undo`` or an ``abandon``. ``records`` come from all hosts of the region."""
+    begun = restore_region_unfinished(records, status)
     # A resumed run may exclude more nodes, but not fewer: an excluded node was not fenced, and may be serving again.
     same = (begun.get("to"), begun.get("undo")) == (to, undo) and set(begun.get("without", [])) <= set(without)
     adopted = bool(begun) and any(_is_adopted(node, _adopt(begun)) for node in _own_primaries(status))
@@ -121,7 +146,9 @@ def restore_region_plan(
     follow = [name for name, peer in status["peers"].items() if peer.get("role") == "replica" and name not in without]
     return {
         "run": begun.get("run", run),
-        **wanted,
+        "to": to,
+        "undo": undo,
+        "without": sorted(without),
         "abandon": abandon,
         "fence": fence,
         "adopt": adopt,
@@ -132,12 +159,12 @@ def restore_region_plan(
         "voting": voting,
         "followers": [] if abandon else follow,
         "others": [] if abandon else sorted(set(status["peers"]) - set(follow)),
-        "lines": _lines(status["region"], wanted, begun.get("run", run), adopt, adopted, abandon),
+        "lines": _lines(status["region"], to, undo, begun.get("run", run), adopt, adopted, abandon),
         "refusals": refusals,
     }
 
 
-def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
+def _refused_unseen(status: RegionStatus, accept_unseen: str) -> list[str]:
     """Refuses unless the other region is known to be a standby. `holdfast region adopt` checks this too, but only after the swap."""
     region, peers = status["region"], list(status["peers"].values())
     if accept_unseen not in ("", region):
@@ -156,12 +183,12 @@ def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
     ]
 
 
-def _has_older_epoch(node: dict[str, Any], status: dict[str, Any]) -> bool:
-    epochs = [int(other["region_epoch"]) for other in _own_primaries(status) if other["state"] in VOTING]
-    return bool(epochs) and node.get("region_epoch") is not None and int(node["region_epoch"]) < max(epochs)
+def _has_older_epoch(node: NodeStatus, status: RegionStatus) -> bool:
+    epochs = [_epoch(other) for other in _own_primaries(status) if other["state"] in VOTING]
+    return bool(epochs) and node.get("region_epoch") is not None and _epoch(node) < max(epochs)
 
 
-def _epochs(begun: dict[str, Any], status: dict[str, Any], voting: bool, adopted: bool) -> tuple[int, int]:
+def _epochs(begun: RestoreRecord, status: RegionStatus, voting: bool, adopted: bool) -> tuple[int, int]:
     """The (fence, adopt) epochs. They are chosen above every epoch seen, and are fixed once a node has been adopted."""
     seen = int(status["epoch"])
     if not begun:
@@ -183,18 +210,18 @@ def _refused_arguments(to: str, undo: str, abandon: str) -> list[str]:
     return []
 
 
-def _may_abandon(begun: dict[str, Any], adopted: bool) -> str:
+def _may_abandon(begun: RestoreRecord, adopted: bool) -> str:
     if adopted:
         return f"run {begun['run']} has already swapped the data: finish it with {_arguments(begun)}, then use -e undo={begun['run']}"
     return f"the unfinished run is: {begun.get('run', 'none')}"
 
 
-def _arguments(record: dict[str, Any]) -> str:
+def _arguments(record: RestoreRecord) -> str:
     argument = f"-e undo={record['undo']}" if record["undo"] else f"-e to={record['to']}"
     return f"{argument} -e without={','.join(record['without'])}" if record.get("without") else argument
 
 
-def _refused_undo(records: list[dict[str, Any]], undo: str) -> list[str]:
+def _refused_undo(records: list[RestoreRecord], undo: str) -> list[str]:
     ended = [record for record in records if record.get("ended")]
     abandoned = {record["run"] for record in ended if record.get("abandoned")}
     known = sorted({record["run"] for record in ended} - abandoned)
@@ -206,8 +233,7 @@ def _refused_undo(records: list[dict[str, Any]], undo: str) -> list[str]:
     return []
 
 
-def _lines(region: str, wanted: dict[str, Any], run: str, adopt: int, adopted: bool, abandon: str) -> list[str]:
-    to, undo = wanted["to"], wanted["undo"]
+def _lines(region: str, to: str, undo: str, run: str, adopt: int, adopted: bool, abandon: str) -> list[str]:
     if abandon:
         return [f"Abandon run {abandon}: swap no data, and lift its fence so that {region} serves as before"]
     if adopted:
@@ -246,13 +272,13 @@ def restore_region_examples(compared: list[dict[str, Any]]) -> list[str]:
     return [f"for example: {', '.join(sorted(examples)[:20])}"] if examples else []
 
 
-def restore_region_followed(status: dict[str, Any], epoch: int, followers: list[str]) -> bool:
+def restore_region_followed(status: RegionStatus, epoch: int, followers: list[str]) -> bool:
     """Whether all ``followers`` are connected replicas at ``epoch``, which means that they have the restored data."""
     peers = [status["peers"].get(name, {}) for name in followers]
     return all(p.get("role") == "replica" and p.get("link") == "up" and p.get("region_epoch") == int(epoch) for p in peers)
 
 
-def restore_region_fenced(statuses: list[dict[str, Any]], epoch: int) -> list[str]:
+def restore_region_fenced(statuses: list[RegionStatus], epoch: int) -> list[str]:
     """The region's nodes that at least one host sees fenced at ``epoch``."""
     seen = {
         name
@@ -263,14 +289,14 @@ def restore_region_fenced(statuses: list[dict[str, Any]], epoch: int) -> list[st
     return sorted(seen)
 
 
-def restore_region_lifted(statuses: list[dict[str, Any]], epoch: int) -> list[str]:
+def restore_region_lifted(statuses: list[RegionStatus], epoch: int) -> list[str]:
     """The region's nodes whose fence at ``epoch`` was already lifted. That fence cannot, and need not, be set again."""
     return sorted({name for status in statuses for name, node in status["nodes"].items() if _is_lifted(node, status["region"], epoch)})
 
 
-def _is_lifted(node: dict[str, Any], region: str, epoch: int) -> bool:
+def _is_lifted(node: NodeStatus, region: str, epoch: int) -> bool:
     own = node.get("role") == "primary" and node.get("region") == region
-    return own and node["state"] != "fenced" and int(node["region_epoch"]) >= int(epoch)
+    return own and node["state"] != "fenced" and _epoch(node) >= int(epoch)
 
 
 FILTERS = {

@@ -1,7 +1,7 @@
 """The filter `app_version`: recovers the role's variables from its Compose file, including files of earlier releases."""
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, TypedDict
 
 import yaml
 from holdfast.settings import DECLARED
@@ -14,13 +14,25 @@ ALWAYS_RECORDED = """
     CIRCUIT_BREAKER_THRESHOLD CIRCUIT_BREAKER_WINDOW_SEC RATE_LIMITS DRAIN_SEC AUDIT_PSEUDONYMISE""".split()
 
 
+class AppVersion(TypedDict, total=False):
+    version: str  # empty in older files
+    image: str
+    tfstate: bool
+    settings: dict[str, Any]  # by role variable
+
+
+class HostVersions(TypedDict):
+    given: AppVersion  # what is deployed
+    wanted: AppVersion  # what the host's variables define
+
+
 def with_defaults(recorded: Mapping[str, Any]) -> dict[str, Any]:
     """A version's variables, including those that it omits because they have their defaults."""
     return {setting.variable: setting.default for name, setting in VERSIONED.items() if name not in ALWAYS_RECORDED} | dict(recorded)
 
 
-def app_version(compose_file: str) -> dict[str, Any]:
-    """Returns {version, image, tfstate, settings: {variable: value}}, or {} without a file. ``version`` is "" in older files."""
+def app_version(compose_file: str) -> AppVersion:
+    """Returns {} without a file."""
     compose = yaml.safe_load(compose_file) if compose_file.strip() else None
     if not compose or not compose["services"]:  # role docker_engine writes a placeholder without services
         return {}

@@ -15,7 +15,7 @@ def rollout_summary(outdated: Mapping[str, Sequence[str]], source: Version, targ
     if not any(outdated.values()):
         return [f"Nothing to do: every host runs {target['version']}."]
     old, new = source.get("settings", {}).get("all", {}), target["settings"]["all"]
-    rollbacks = [entry["left"] for entry in history if "left" in entry and entry["version"] == target["version"]]
+    rollbacks = [entry["left"] for entry in history if entry.get("left") and entry["version"] == target["version"]]
     return [
         f"From {source['version']} to {target['version']}",
         *(f"{host} gets {' and '.join(images)}" for host, images in outdated.items() if images),

@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 from ansible import constants
+from holdfast.evidence.record_json import PhaseRecord
 
 from . import summary
 
@@ -103,7 +104,7 @@ class Console:
         if self.log:
             self.say(text)
 
-    def phase(self, report: dict[str, Any]) -> None:
+    def phase(self, report: PhaseRecord) -> None:
         result = "FAILED" if report["result"] == "failed" else report["result"]
         self.progress(f"{report['number']} {report['title']:<20} {result:<11} {report['seconds']:6.1f} s")
 

@@ -3,15 +3,15 @@
 import getpass
 import os
 import socket
-from collections.abc import Mapping
-from typing import Any
+
+from holdfast.region.lock_json import LockHolder
 
 
 def operator() -> str:
     return f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
 
 
-def dead_runs(lock: Mapping[str, Any], holder: str, runbook: str = "") -> list[str]:
+def dead_runs(lock: LockHolder, holder: str, runbook: str = "") -> list[str]:
     """The lock's run, if `holder` started it on this machine and its process is gone. With `runbook`, only a run of that."""
     if lock.get("holder") != holder or runbook not in ("", lock["runbook"]):
         return []

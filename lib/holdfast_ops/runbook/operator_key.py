@@ -5,8 +5,10 @@ import re
 import subprocess
 from pathlib import Path
 
+from holdfast.evidence.record_json import OperatorKey
 
-def identify(auth_info: str, operators: str) -> dict[str, str | None]:
+
+def identify(auth_info: str, operators: str) -> OperatorKey:
     """Return the operator's key fingerprint and name, for the run record.
 
     `auth_info` is what sshd's ExposeAuthInfo provides, and `operators` the directory of NAME.pub files.

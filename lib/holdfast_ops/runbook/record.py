@@ -5,12 +5,26 @@ import datetime
 import re
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
+
+from holdfast.evidence.record_json import PhaseRecord, RunRecord
 
 #: Names of arguments whose values are not recorded. `prefix` is included because, like `key`, it reveals a user's key or part of one.
 SECRET = re.compile(r"password|secret|passphrase|token|key|^prefix$", re.IGNORECASE)
 HIDDEN = "(not recorded)"
 SLOWEST = 5
+
+
+class CurrentRun(TypedDict, total=False):
+    """What the engine tells role `evidence` about the run, in HOLDFAST_RUN. Empty outside a runbook."""
+
+    name: str  # <UTC timestamp>-<runbook>
+    runbook: str
+    operator: str
+    pid: int
+    gate: bool  # confirms that no phase starts after a failed one
+    given: list[str]  # the names of the -e variables
+    attended: bool  # whether it runs on a terminal
 
 
 def now() -> str:
@@ -67,7 +81,7 @@ class Phase:
         if self.end_clock is None:
             self.ended, self.end_clock = now(), time.monotonic()
 
-    def report(self, failed: bool) -> dict[str, Any]:
+    def report(self, failed: bool) -> PhaseRecord:
         seconds = (self.end_clock or time.monotonic()) - self.start_clock
         busy = sum(task.seconds for task in self.tasks if not task.is_overhead)
         slowest = sorted(self.tasks, key=lambda task: task.seconds, reverse=True)[:SLOWEST]
@@ -84,7 +98,7 @@ class Phase:
         }
 
 
-def new(runbook: str, operator: str, commit: str, inventory: str, given: dict[str, Any]) -> dict[str, Any]:
+def new(runbook: str, operator: str, commit: str, inventory: str, given: dict[str, Any]) -> RunRecord:
     """A new record. Its verdict starts as "interrupted", so that it is correct even after kill -9."""
     return {
         "format": 1,

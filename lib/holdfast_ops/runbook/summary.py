@@ -2,14 +2,15 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+
+from holdfast.evidence.record_json import RunRecord
 
 Row = tuple[str, str]
 #: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads them.
 UNLISTED = ("record.json", "report.html", "probe.*", "group_vars", "callback_plugins")
 
 
-def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:
+def rows(record: RunRecord, directory: Path) -> list[Row]:
     """The verdict, what was measured, and what the run wrote into `directory`."""
     facts = record["facts"]
     found = [("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))]

@@ -25,13 +25,15 @@ from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
 from ansible_patches import passwords, require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
+from holdfast.evidence.record_json import RunRecord
+from holdfast.region.lock_json import LockHolder
 
 from ..version import commit
 from . import arguments, cleanup, declaration, drill_evidence, heartbeat, holders, locks, operator_key, record, stop, summary
 from .child import Launcher
 from .console import Console, is_attended
 from .gate import CLOSE, PHASE, PREPARE, RELEASE, SWITCH, Gate, phase_number
-from .record import HIDDEN, Phase, Task, now, without_secrets
+from .record import HIDDEN, CurrentRun, Phase, Task, now, without_secrets
 from .signals import Signals
 
 #: Actions that contact no host. Their time counts as Ansible overhead.
@@ -70,8 +72,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self.run: dict[str, Any] = {}
-        self.record: dict[str, Any] = {}
+        self.run: CurrentRun = {}
+        self.record: RunRecord = {}
         self.record_file: Path | None = None  # set once phase 1 Open has succeeded
         self.phases: list[Phase] = []
         self.phase: Phase | None = None
@@ -300,7 +302,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             self.locks.held[host] = locks.LockFile(become, path)
         if opened := data.get("open"):
             if not self.record_file:
-                self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
+                self.record |= {"reason": opened["reason"], "drill": opened["drill"], "targets": opened["targets"]}
                 self.record["addresses"] = opened.get("addresses", [])
                 self.metrics = opened.get("metrics", {}) | {"become": become}
                 self.shared = opened.get("records", {})
@@ -309,7 +311,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
                 if opened["drill"]:
                     heartbeat.start(self.record_file.parent)
                 self.record["previous_run"] = record.previous(self.record_file.parent)
-                self.record |= operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
+                key = operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
+                self.record = {**self.record, **key}
             if opened.get("taken_over"):
                 self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
         if self.record_file and "close" in data:
@@ -318,12 +321,14 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.down.update(data.get("down") or ())
         for one in data.get("undo") or []:
             cleanup.remember(self.undo, host, one, become)
-        for name in ("facts", "targets") if self.record_file else ():
-            self.record[name].update(without_secrets(data.get(name) or {}))
+        if self.record_file:
+            self.record["facts"].update(without_secrets(data.get("facts") or {}))
+            self.record["targets"].update(without_secrets(data.get("targets") or {}))
         self.record["fault"] = data.get("fault") or self.record["fault"]
-        for name, value in (data.get("measured") or {}).items():
-            if name in ("rto_seconds", "rpo_seconds", "lost_acked_writes"):
-                self.record[name] = value
+        measured = data.get("measured") or {}
+        for name in ("rto_seconds", "rpo_seconds", "lost_acked_writes"):
+            if name in measured:
+                self.record[name] = measured[name]
         self._write()
 
     # Bookkeeping.
@@ -340,10 +345,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             self.phases.append(self.phase)
         self._write()
 
-    def _end_phase(self, **shown: str) -> None:
+    def _end_phase(self, result: str = "") -> None:
         if self.phase and self.phase.end_clock is None:
             self.phase.end()
-            self.console.phase(self.phase.report(failed=bool(self.stop)) | shown)
+            report = self.phase.report(failed=bool(self.stop))
+            self.console.phase(report | {"result": result or report["result"]})
 
     def _task_ended(self, skipped: bool, acted: bool = False) -> None:
         if self.phase and self.task and acted and not (self.task.is_overhead or self.task.lock) and not context.CLIARGS.get("check"):
@@ -421,7 +427,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
     def _resumes(self) -> bool:
         """Whether this run took the lock over from one that may have left a step half done."""
-        return any("pause_until" not in lock for lock in self.record["facts"].get("locks_taken_over", {}).values())
+        taken_over: dict[str, LockHolder] = self.record["facts"].get("locks_taken_over", {})
+        return any(lock.get("pause_until") is None for lock in taken_over.values())
 
     def _release_lock(self) -> None:
         """Release the lock on the hosts that phase 8 Close did not reach."""

@@ -5,7 +5,7 @@ import json
 import secrets
 import string
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 import yaml
 
@@ -29,11 +29,38 @@ ROTATION = "rotation"
 Store = dict[str, Any]
 
 
+class Rotation(TypedDict, total=False):
+    """A rotation's progress, as stored with the secrets. Empty if none is under way."""
+
+    stage: str
+    reached: bool  # all hosts have reached that stage
+    since: str
+    kinds: list[str]
+    new: dict[str, str]  # by variable
+    retired: dict[str, str]
+    tokens: dict[str, str]  # by client
+    retired_tokens: dict[str, str]  # only those whose value was known
+
+
+class StoreResult(TypedDict, total=False):
+    """The result of the action rotation_store, which describes the fields."""
+
+    changed: bool
+    stage: str
+    reached: bool
+    kinds: list[str]
+    steps: list[str]
+    wrong: str
+    given: Store
+    retired: dict[str, Any]
+    tokens: dict[str, str]
+
+
 def random_text(length: int = 48) -> str:
     return "".join(secrets.choice(string.ascii_letters + string.digits) for _ in range(length))
 
 
-def steps(rotation: Store, wanted: str) -> tuple[list[str], str]:
+def steps(rotation: Rotation, wanted: str) -> tuple[list[str], str]:
     """Returns the stages needed to reach `wanted`, and an error message if it cannot be reached."""
     stage, reached = rotation.get("stage", ""), rotation.get("reached", False)
     at = STAGES.index(stage) if stage else -1
@@ -49,7 +76,7 @@ def steps(rotation: Store, wanted: str) -> tuple[list[str], str]:
 def accept(stored: Store, kinds: list[str], tokens_directory: Path) -> Store:
     """The stage `accept`: generates new values. Hosts accept both, but still use the old ones."""
     variables = [name for kind in kinds if kind != "tokens" for name in KINDS[kind]]
-    rotation: Store = {
+    rotation: Rotation = {
         "stage": "accept",
         "reached": False,
         "since": datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"),
@@ -76,20 +103,20 @@ def accept(stored: Store, kinds: list[str], tokens_directory: Path) -> Store:
 
 def use(stored: Store) -> Store:
     """The stage `use`: hosts use the new values, and still accept the old ones."""
-    rotation = stored[ROTATION]
+    rotation: Rotation = stored[ROTATION]
     after: Store = stored | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
     if (client := drill_client(stored)) in rotation["tokens"]:
         after[DRILL_TOKEN] = rotation["tokens"][client]
-    return after | {ROTATION: rotation | {"stage": "use", "reached": False}}
+    return after | {ROTATION: rotation | Rotation(stage="use", reached=False)}
 
 
 def drop(stored: Store) -> Store:
     """The stage `drop`: hosts reject the old values. The store keeps them until that has been verified."""
-    rotation = stored[ROTATION]
+    rotation: Rotation = stored[ROTATION]
     after = stored | {f"{name}_previous": "" for name in rotation["new"] if name in OVERLAPPING}
     if "tokens" in rotation["kinds"]:
         after[TOKENS] = [entry for entry in stored[TOKENS] if not entry["name"].endswith(OLD)]
-    return after | {ROTATION: rotation | {"stage": "drop", "reached": False}}
+    return after | {ROTATION: rotation | Rotation(stage="drop", reached=False)}
 
 
 def drill_client(stored: Store) -> str:
@@ -142,10 +169,11 @@ class Directory:
             self.journal.unlink(missing_ok=True)
 
 
-def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> dict[str, Any]:
+def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> StoreResult:
     stored = store.read()
-    before, rotation = stored, stored.get(ROTATION, {})
-    result: dict[str, Any] = {}
+    before = stored
+    rotation: Rotation = stored.get(ROTATION, {})
+    result: StoreResult = {}
     if state == "read":
         result["steps"], result["wrong"] = steps(rotation, wanted)
         if not result["wrong"] and rotation and kinds and sorted(kinds) != sorted(rotation["kinds"]):
@@ -157,13 +185,13 @@ def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str]
         stored = stored if rotation else accept(stored, kinds or [*KINDS, "tokens"], tokens_directory)
     elif state == "use":
         stored = use(stored)
-        for name, token in {} if checking else stored[ROTATION]["tokens"].items():
+        for name, token in {} if checking else rotation["tokens"].items():
             tokens_directory.mkdir(mode=0o700, parents=True, exist_ok=True)
             write(tokens_directory / name, token)
     elif state == "drop":
         stored = drop(stored)
     elif state == "reached":
-        stored = stored | {ROTATION: rotation | {"reached": True}}
+        stored = stored | {ROTATION: rotation | Rotation(reached=True)}
     else:
         stored = {name: value for name, value in stored.items() if name != ROTATION}
     if stored != before and not checking:

@@ -18,6 +18,7 @@ from ansible.plugins.action import ActionBase
 
 runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 
+from holdfast.evidence.record_json import RunRecord
 from holdfast_ops.runbook.drill_evidence import holdfast
 
 SHARED = re.compile(r"\d{8}T\d{6}Z-\w+/(record\.json|report\.html)")
@@ -29,7 +30,7 @@ def is_final(run: Path) -> bool:
     """Whether the run's files will no longer change. Only then are they uploaded, because a monitor keeps the first copy that it gets."""
     record = run / "record.json"
     try:
-        content = json.loads(record.read_bytes())
+        content: RunRecord = json.loads(record.read_bytes())
         if content["ended"] or str(content.get("operator")).startswith("automatic@"):  # a host's record is final once downloaded
             return True
         return record.stat().st_mtime < time.time() - ABANDONED_SECONDS
@@ -45,7 +46,9 @@ def shared_files(root: Path) -> list[str]:
 def is_running(name: str, text: str) -> bool:
     """Whether a host will still rewrite this record, as during a scheduled restore test."""
     try:
-        return not json.loads(text)["ended"] and name > time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - ABANDONED_SECONDS))
+        record: RunRecord = json.loads(text)
+        abandoned_before = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - ABANDONED_SECONDS))
+        return not record["ended"] and name > abandoned_before
     except (ValueError, KeyError, TypeError):
         return False
 

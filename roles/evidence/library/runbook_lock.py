@@ -24,9 +24,12 @@ import json
 import os
 import time
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from ansible.module_utils.basic import AnsibleModule
+
+if TYPE_CHECKING:  # hosts do not have this package
+    from holdfast.region.lock_json import LockHolder
 
 ARGUMENT_SPEC = {
     "path": {"type": "path", "required": True},  # the lock file
@@ -46,9 +49,18 @@ ARGUMENT_SPEC = {
 }
 
 
-def read(path: Path) -> dict[str, Any]:
+class Result(TypedDict):
+    lock: LockHolder
+    rival: LockHolder
+    taken: bool
+    taken_over: LockHolder
+    provisional: bool
+    changed: bool
+
+
+def read(path: Path) -> LockHolder:
     try:
-        held: dict[str, Any] = json.loads(path.read_text())
+        held: LockHolder = json.loads(path.read_text())
     except FileNotFoundError:
         return {}
     except ValueError:
@@ -57,30 +69,35 @@ def read(path: Path) -> dict[str, Any]:
     return held
 
 
-def write(path: Path, lock: dict[str, Any]) -> None:
+def write(path: Path, lock: LockHolder) -> None:
     new = path.with_suffix(".new")
     new.write_text(json.dumps({name: value for name, value in lock.items() if name != "age_seconds"}, indent=1) + "\n")
     new.chmod(0o644)  # the failover agent reads it
     os.replace(new, path)
 
 
-def may_take(held: dict[str, Any], wanted: dict[str, Any]) -> bool:
+def may_take(held: LockHolder, wanted: dict[str, Any]) -> bool:
     if not held or held["run"] in (wanted["run"], *wanted["over"]):
         return True
     stale = 0 < wanted["stale_seconds"] < held.get("age_seconds", 0)
     return bool(stale or held["holder"] == wanted["take_over"])
 
 
-def failed_over(path: Path, held: dict[str, Any]) -> bool:
+def is_provisional(lock: LockHolder) -> bool:
+    return lock.get("pause_until") is not None
+
+
+def failed_over(path: Path, held: LockHolder) -> bool:
     """Whether the agent began a takeover after a provisional lock's pause had ended. Its first step on a host is to save the roles."""
-    return "pause_until" in held and any(role.stat().st_mtime > held["pause_until"] for role in path.parent.glob("redis/*/role"))
+    return is_provisional(held) and any(role.stat().st_mtime > held["pause_until"] for role in path.parent.glob("redis/*/role"))
 
 
-def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
+def act(wanted: dict[str, Any], check: bool) -> Result:
     path = Path(wanted["path"])
-    held, taken_over = read(path), {}
+    held = read(path)
+    taken_over: LockHolder = {}
     mine = held.get("run") == wanted["run"]
-    rival = read(Path(wanted["rival"])) if wanted.get("rival") else {}
+    rival: LockHolder = read(Path(wanted["rival"])) if wanted.get("rival") else {}
     if wanted["state"] in ("taken", "renewed") and not may_take(rival, wanted):
         return {"lock": rival, "rival": rival, "taken": False, "taken_over": {}, "provisional": False, "changed": False}
     lock = held
@@ -88,13 +105,16 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
         if rival and rival["holder"] == wanted["take_over"] and not check:
             Path(wanted["rival"]).unlink()  # if that run is alive after all, it stops at its next renewal
         taken_over = held if held and not mine else {}
-        lock = {name: wanted[name] for name in ("holder", "runbook", "run", "pid")}
+        lock = {"holder": wanted["holder"], "runbook": wanted["runbook"], "run": wanted["run"], "pid": wanted["pid"]}
         lock |= {"since": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "heartbeat": time.time()}
-        lock |= {"allows_failover": True} if wanted.get("allows_failover") else {}
-        if wanted.get("pause_seconds") and (not held or "pause_until" in held):  # any other lock may guard a half-done change
+        if wanted.get("allows_failover"):
+            lock["allows_failover"] = True
+        # Any other lock may guard a half-done change.
+        if wanted.get("pause_seconds") and (not held or is_provisional(held)):
             lock["pause_until"] = lock["heartbeat"] + wanted["pause_seconds"]
     elif wanted["state"] == "renewed" and mine and not failed_over(path, held):
-        lock = {name: value for name, value in held.items() if name != "pause_until"} | {"heartbeat": time.time()}
+        lock = held | {"heartbeat": time.time()}
+        lock.pop("pause_until", None)
     elif wanted["state"] == "free" and mine:
         lock = {}
     if lock != held and not check:
@@ -107,7 +127,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
         "rival": rival,
         "taken": lock.get("run") == wanted["run"],
         "taken_over": taken_over,
-        "provisional": "pause_until" in lock,
+        "provisional": is_provisional(lock),
         "changed": lock.get("run") != held.get("run"),
     }
 

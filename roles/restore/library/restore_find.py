@@ -24,9 +24,12 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.basic import AnsibleModule
+
+if TYPE_CHECKING:  # hosts do not have this package
+    from holdfast_ops.restore.download import RestoreSource
 
 ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "str", "required": True},  # names of the nodes
@@ -51,7 +54,7 @@ FRESH_BACKUPS = 2
 
 
 #: The result for to=nothing, which restores an empty node.
-NOTHING = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "bytes": 0, "region_epoch": 0, "copied_bytes": 0}
+NOTHING: RestoreSource = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "bytes": 0, "region_epoch": 0, "copied_bytes": 0}
 
 
 class Refused(Exception):
@@ -128,16 +131,16 @@ class Find:
         self.store = Path(wanted["store"]) / self.node
         self.on_host = wanted["source"] == "host" and any((self.store / "sets").glob("[0-9]*.json"))
 
-    def search(self) -> dict[str, Any]:
+    def search(self) -> RestoreSource:
         """The node's entry for the result `found`. Raises Refused."""
         check_node(self.wanted)
-        found: dict[str, Any] = {"node": self.node, "fresh_backup": False, **NOTHING}
+        found: RestoreSource = {"node": self.node, "fresh_backup": False, **NOTHING}
         if self.to != "nothing":
             found |= self.covering()
         needed = int(found["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + found["copied_bytes"]
         return found | {"needed_bytes": needed, "free_bytes": shutil.disk_usage(self.wanted["data"]).free}
 
-    def covering(self) -> dict[str, Any]:
+    def covering(self) -> RestoreSource:
         """The backup that covers the target time. Takes a fresh one if necessary."""
         for taken in range(FRESH_BACKUPS):
             try:
@@ -146,10 +149,10 @@ class Find:
                 self.back_up(otherwise=refusal.fix)
                 if self.check_mode:  # no backup was taken, so estimate size and epoch from the newest one
                     newest = Find(self.wanted | {"to": "newest"}, check_mode=True).existing()
-                    return newest | {"moment": self.to, "fresh_backup": True}
+                    return {**newest, "moment": self.to, "fresh_backup": True}
         return self.existing() | {"fresh_backup": True}
 
-    def existing(self) -> dict[str, Any]:
+    def existing(self) -> RestoreSource:
         if self.on_host:
             return {"source": "host", "store": str(self.store), **self.plan(self.store, self.store)}
         return {"source": "repository", **self.from_repository()}
@@ -175,7 +178,7 @@ class Find:
             f"on this host run `{command}`, then run this again; or {otherwise}",
         )
 
-    def plan(self, store: Path, mounted: Path) -> dict[str, Any]:
+    def plan(self, store: Path, mounted: Path) -> RestoreSource:
         """Runs `holdfast backup plan` in a container that mounts ``mounted``, which must contain ``store``."""
         command = ["docker", "run", "--rm", *self.wanted["container"], f"--volume={mounted}:{mounted}:ro", self.wanted["image"]]
         done = run([*command, "backup", "plan", "--store", str(store), "--to", self.to])
@@ -197,7 +200,7 @@ class Find:
             raise Refused(f"the repository cannot be read: {cause_and_fix(done)[0]}", "check the server named in backup_repository")
         return done.stdout
 
-    def from_repository(self) -> dict[str, Any]:
+    def from_repository(self) -> RestoreSource:
         # The absolute paths in the command are the restic wrapper and its credentials.
         if not all(os.path.exists(word) for word in self.wanted["restic"] if word.startswith("/")):
             raise Refused(

@@ -27,7 +27,7 @@ runpy.run_path(f"{Path(__file__).resolve().parents[3]}/lib/bootstrap.py")
 from holdfast_ops.errors import Problem
 from holdfast_ops.vault import explain, keys
 from holdfast_ops.vault.file import Vault
-from holdfast_ops.vault.rotation import STAGES, Directory, VaultStore, act
+from holdfast_ops.vault.rotation import STAGES, Directory, StoreResult, VaultStore, act
 
 ARGUMENT_SPEC = {
     "path": {"type": "path", "required": True},  # the vault file, or the directory
@@ -44,7 +44,7 @@ ARGUMENT_SPEC = {
 class ActionModule(ActionBase):
     _requires_connection = False
 
-    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> StoreResult:
         _, validated = self.validate_argument_spec(ARGUMENT_SPEC)
         given = json.loads(json.dumps(validated))  # PyYAML cannot write Ansible's tagged strings
         path = Path(given["path"])

@@ -20,9 +20,13 @@ import json
 import os
 import re
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.upkeep_reboot import restart, text_of
+
+if TYPE_CHECKING:  # hosts do not have this package
+    from holdfast_ops.hosts.replacement import HostState
 
 ARGUMENT_SPEC = {
     "mark": {"type": "path", "required": True},  # marker file for maintenance in progress: replace or update
@@ -36,7 +40,7 @@ def setting(text: str, name: str) -> str:
     return found[1].strip().strip('"') if found else ""
 
 
-def look(top: Path, mark: str, control: str = "") -> dict[str, object]:
+def look(top: Path, mark: str, control: str = "") -> HostState:
     service = top / "opt/holdfast/app.yaml"
     text = service.read_text() if service.is_file() else ""
     places = (part.partition("=") for part in setting(text, "NODES").split(",") if "=" in part)

@@ -15,7 +15,6 @@ import threading
 import time
 from argparse import Namespace
 from dataclasses import replace
-from typing import Any
 
 from .. import ticks
 from ..nodes.guard import MEMBER
@@ -25,7 +24,7 @@ from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
 from ..region.command import Exit, RegionCommand
 from ..region.detection import NO_LEASE, Detector, Loss, unreported_lease
-from ..region.plan import UNREACHABLE_EPOCH_MARGIN
+from ..region.plan import UNREACHABLE_EPOCH_MARGIN, PromotionPlan
 from ..region.serving import RegionRefused, to_self_fence
 from ..region.witness import Witness, perform
 from ..replicate import serve_metrics
@@ -151,12 +150,12 @@ class Agent:
             return None
         return loss
 
-    def _status(self, own: Statuses, peers: Statuses | None) -> dict[str, Any]:
+    def _status(self, own: Statuses, peers: Statuses | None) -> status_json.RegionStatus:
         """Build the planner's input. If the other region was not polled, plan as if it had just been lost."""
         peers = peers or dict.fromkeys(own, Status(False, "not polled"))
         return status_json.document(self._settings, own, peers)
 
-    def _claim(self, view: View, plan: dict[str, Any], loss: Loss, by: str) -> float:
+    def _claim(self, view: View, plan: PromotionPlan, loss: Loss, by: str) -> float:
         note = {"at": time.time(), "agent": self._name, "from": self._settings.peer_region, "cause": loss.cause}
         note |= {"silence_seconds": round(loss.seconds, 1), "plan": plan["loss"] + plan["behind"]}
         epoch = max(plan["epoch"], view.record.epoch + UNREACHABLE_EPOCH_MARGIN)

@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 import time
 from pathlib import Path
-from typing import Any
 
 from ..evidence import drill, files
 from ..evidence.drill_page import drill_page
 from ..evidence.evaluation import evaluate, updated
+from ..evidence.record_json import PhaseRecord, RunRecord
 from ..probe.records import stamp
 from ..region.detection import NO_LEASE
 from ..region.lease import DRILL, Record
@@ -28,7 +28,7 @@ def write(root: Path, claim: Record, now: float) -> None:
         return
     cause = "no lease in" if note.get("cause") == NO_LEASE else "no heartbeat from"
     reason = f"{cause} {note['from']} for {note['silence_seconds']:.0f} s"
-    record = {
+    record: RunRecord = {
         "format": drill.FORMAT,
         "runbook": "dr_failover",
         "drill": False,
@@ -43,8 +43,15 @@ def write(root: Path, claim: Record, now: float) -> None:
         "verdict": "passed",
         "failed_hosts": [],
         "facts": {"epoch": claim.epoch, "plan": note["plan"]},
-        **dict.fromkeys(("fault", "failed_phase", "failed_task", "stopped")),
-        **dict.fromkeys(("rto_seconds", "rpo_seconds", "loss_window_seconds", "lost_acked_total", "lost_acked_writes")),
+        "fault": None,
+        "failed_phase": None,
+        "failed_task": None,
+        "stopped": None,
+        "rto_seconds": None,
+        "rpo_seconds": None,
+        "loss_window_seconds": None,
+        "lost_acked_total": None,
+        "lost_acked_writes": None,
     }
     run = drill.parse(record, directory.name)
     judgement = evaluate(run, None)
@@ -53,6 +60,12 @@ def write(root: Path, claim: Record, now: float) -> None:
     files.replace(directory / drill.RECORD, json.dumps(updated(run, None, judgement), indent=1) + "\n")
 
 
-def _phase(number: int, title: str, started: float, ended: float) -> dict[str, Any]:
-    times = {"started": stamp(started), "ended": stamp(ended), "seconds": round(ended - started, 3)}
-    return {"number": number, "title": title, "result": "ok", **times}
+def _phase(number: int, title: str, started: float, ended: float) -> PhaseRecord:
+    return {
+        "number": number,
+        "title": title,
+        "result": "ok",
+        "started": stamp(started),
+        "ended": stamp(ended),
+        "seconds": round(ended - started, 3),
+    }

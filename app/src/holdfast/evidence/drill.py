@@ -6,19 +6,34 @@ Invalid display-only fields are ignored. An invalid field that the verdict or th
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, TypeVar
 
 from ..probe.records import parse_time
+from .record_json import PhaseRecord, RunRecord
 
 FORMAT = 1
 RECORD, PROBE, PAGE = "record.json", "probe.jsonl", "report.html"
 VERDICTS = ("passed", "failed", "interrupted")
 DEFAULT_TARGETS = {"rto_seconds": 900.0, "rpo_seconds": 300.0}
+#: The fields that ``Drill.text`` and ``Drill.number`` read. mypy checks them against RunRecord.
+TextField = Literal[
+    "reason", "operator", "operator_key", "operator_name", "git_commit", "inventory", "previous_run", "failed_task"
+]
+Figure = Literal[
+    "rto_seconds",
+    "rpo_seconds",
+    "loss_window_seconds",
+    "lost_acked_total",
+    "lost_acked_writes",
+    "lost_acked_after_fault",
+    "refused_seconds",
+]
 #: Maps the name of each target or aim to the measured figure that it limits. Missing a target fails the drill; an aim
 #: is only displayed.
-LIMITS = {
+LIMITS: dict[str, Figure] = {
     "rto_seconds": "rto_seconds",
     "rpo_seconds": "loss_window_seconds",
     "lost_acked_total": "lost_acked_total",
@@ -26,9 +41,9 @@ LIMITS = {
     "lost_acked_after_fault": "lost_acked_after_fault",
     "refused_seconds": "refused_seconds",
 }
-FIGURES = (*LIMITS, "loss_window_seconds")
 LOSS_COUNTS = ("lost_acked_total", "lost_acked_writes", "lost_acked_after_fault")
 MAX_BYTES = 8 << 20
+T = TypeVar("T")
 
 
 class BrokenRecord(Exception):
@@ -58,7 +73,7 @@ class Drill:
     measurements.
     """
 
-    raw: dict[str, Any]
+    raw: RunRecord  # as stored: a damaged record may have a value of any type in any field
     name: str
     runbook: str
     drill: bool
@@ -90,14 +105,14 @@ class Drill:
             return "failed"
         return self.verdict
 
-    def text(self, key: str) -> str:
+    def text(self, key: TextField) -> str:
         value = self.raw.get(key)
         return value if isinstance(value, str) else ""
 
-    def number(self, key: str) -> float | None:
+    def number(self, key: Figure) -> float | None:
         return number(self.raw.get(key))
 
-    def mapping(self, key: str) -> dict[str, Any]:
+    def mapping(self, key: Literal["arguments", "facts"]) -> dict[str, Any]:
         value = self.raw.get(key)
         return value if isinstance(value, dict) else {}
 
@@ -162,7 +177,7 @@ def load(directory: Path) -> Drill:
     return parse(raw, directory.resolve().name)
 
 
-def parse(raw: Any, name: str) -> Drill:
+def parse(raw: RunRecord, name: str) -> Drill:
     """Validate the decoded record.json of the run ``name``. Raises BrokenRecord."""
     if not isinstance(raw, dict) or raw.get("format") != FORMAT:
         raise BrokenRecord(f"{RECORD} is not in format {FORMAT}")
@@ -186,7 +201,7 @@ def parse(raw: Any, name: str) -> Drill:
         drill=raw["drill"],
         started=started,
         ended=_time(raw, "ended"),
-        phases=[_phase(p) for p in _list(raw.get("phases")) if isinstance(p, dict)],
+        phases=[_phase(p) for p in _objects(raw.get("phases"))],
         fault_kind=fault.get("kind") if isinstance(fault.get("kind"), str) else None,
         fault_at=_time(fault, "at"),
         run_verdict=run_verdict if run_verdict in VERDICTS else verdict,
@@ -216,7 +231,7 @@ def _targets(runbook: str, given: dict[str, float]) -> dict[str, float]:
     return DEFAULT_TARGETS | {"lost_acked_total": 0.0} | given
 
 
-def _limits(raw: dict[str, Any], key: str) -> dict[str, float]:
+def _limits(raw: RunRecord, key: Literal["targets", "aims"]) -> dict[str, float]:
     given = raw.get(key)
     if given is None:
         return {}
@@ -232,7 +247,7 @@ def _limits(raw: dict[str, Any], key: str) -> dict[str, float]:
     return limits
 
 
-def _time(raw: dict[str, Any], key: str) -> float | None:
+def _time(raw: Mapping[str, object], key: Literal["started", "ended", "at"]) -> float | None:
     value = raw.get(key)
     if value is None:
         return None
@@ -246,9 +261,9 @@ def _bad_time(key: str) -> float:
     raise BrokenRecord(f"{key!r} in {RECORD} is not a timestamp with a time zone")
 
 
-def _phase(raw: dict[str, Any]) -> Phase:
+def _phase(raw: PhaseRecord) -> Phase:
     tasks, place = number(raw.get("tasks")), number(raw.get("number"))
-    slowest = [s for s in _list(raw.get("slowest")) if isinstance(s, dict)]
+    slowest = _objects(raw.get("slowest"))
     return Phase(
         number=0 if place is None else int(place),
         title=str(raw.get("title", "")),
@@ -262,5 +277,6 @@ def _phase(raw: dict[str, Any]) -> Phase:
     )
 
 
-def _list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []
+def _objects(value: list[T] | None) -> list[T]:
+    """The JSON objects in a stored list, which may be damaged."""
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []

@@ -10,6 +10,7 @@ from .clients import Client
 from .drill import LIMITS, LOSS_COUNTS, Drill
 from .formatting import duration
 from .measure import Measurement, ModeResult
+from .record_json import RunRecord
 
 PASSED, FAILED, NOT_MEASURED = 0, 3, 4
 NAMES = {
@@ -60,9 +61,9 @@ def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
     return Evaluation(verdict, True, reasons, FAILED if reasons else PASSED)
 
 
-def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> dict[str, Any]:
+def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> RunRecord:
     """The contents of record.json with the results added. The runbook's result is kept as ``run_verdict``."""
-    record = dict(drill.raw)
+    record = drill.raw.copy()
     record |= {
         "run_verdict": drill.run_verdict,
         "verdict": evaluation.verdict,
@@ -72,20 +73,21 @@ def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluatio
     }
     if measurement is None:
         return record
-    record |= measurement.numbers()
+    record = {**record, **measurement.numbers()}
     record["min_loss_window_seconds"] = measurement.min_loss_window_seconds
     if measurement.keys:
         record["probe_keys"] = measurement.keys
     record["measurement"] = None
     if measurement.measured and measurement.reference is not None:
-        record["measurement"] = {
+        details: dict[str, Any] = {
             "moment": stamp(measurement.began + measurement.reference),
             "moment_is": measurement.reference_kind,
             "faces": {result.mode: _mode_json(result) for result in measurement.modes},
             "lock_and_counter": measurement.lock_and_counter,
         }
         if measurement.zone_loss:
-            record["measurement"]["zone_loss"] = asdict(measurement.zone_loss)
+            details["zone_loss"] = asdict(measurement.zone_loss)
+        record["measurement"] = details
     return record
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from urllib.parse import quote
 
-from .drill import LIMITS, PAGE, Drill
+from .drill import LIMITS, PAGE, Drill, Figure
 from .formatting import count, day, duration, timestamp
 from .history import Run
 from .markup import Child, Html, join, page, table, tag
@@ -92,7 +92,7 @@ def trends(drills: list[Drill], to_scale: bool = False) -> Html | None:
     return join(tag("h2", "RTO and RPO trends"), *drawn, tag("p", note, class_="soft"))
 
 
-def _trend(drills: list[Drill], key: str, name: str, to_scale: bool) -> Html:
+def _trend(drills: list[Drill], key: Figure, name: str, to_scale: bool) -> Html:
     points = [
         Point(
             d.started, d.number(LIMITS[key]) or d.number(key) or 0.0, d.shown_verdict == "passed", timestamp(d.started)

@@ -21,7 +21,8 @@ from ..probe.report import NoRun, Report
 from ..probe.series import Gap, loss_window
 from ..probe.written_keys import KeyLog, Manifest
 from .clients import Client, Failures, measure_client, refused_seconds
-from .drill import FIGURES, Drill
+from .drill import Drill
+from .record_json import Figures
 from .zone_loss import ZoneLog, ZoneLoss
 
 #: The timings are invalid if the probe itself stalled or skipped requests beyond these limits.
@@ -102,18 +103,27 @@ class Measurement:
     def measured(self) -> bool:
         return not self.problems and bool(self.modes)
 
-    def numbers(self) -> dict[str, float | int | None]:
+    def numbers(self) -> Figures:
         """The headline results, None if unknown. Times are the worst mode's; losses cover all modes.
 
         Unless the log is ``complete``, the counts of lost writes are lower bounds.
         """
-        losses = {
+        losses: Figures = {
             "lost_acked_total": sum(f.lost for f in self.modes),
             "lost_acked_writes": sum(f.lost_before for f in self.modes),
             "lost_acked_after_fault": sum(f.lost_after for f in self.modes),
         }
         if not self.measured:
-            return dict.fromkeys(FIGURES) | (losses if self.complete or any(losses.values()) else {})
+            unknown: Figures = {
+                "rto_seconds": None,
+                "rpo_seconds": None,
+                "lost_acked_total": None,
+                "lost_acked_writes": None,
+                "lost_acked_after_fault": None,
+                "refused_seconds": None,
+                "loss_window_seconds": None,
+            }
+            return unknown | losses if self.complete or any(losses.values()) else unknown
         span_ends = [at for mode in self.modes for at in mode.loss_span or ()]
         return {
             "rto_seconds": max(f.rto_seconds for f in self.modes),

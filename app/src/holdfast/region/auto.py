@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import NamedTuple, TypedDict
 
 from ..nodes.guard import FENCED
 from ..nodes.status import Statuses
 from ..nodes.switch import Switch
 from .lease import AGENT, ARMED, CLAIMED, LEASE_SEC, NO_WITNESS, OFF, RESET, Record, is_reset, switch
-from .plan import region_plan
+from .lock_json import LockHolder
+from .plan import PromotionPlan, region_plan
+from .status_json import RegionStatus
 
 PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE = "paused", "blocked", "refused", "failed_over", "no_witness"
 STATES = (ARMED, OFF, PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE)
@@ -23,6 +25,15 @@ REPORT_STALE_MS = 20_000
 #: The runbook lock is ignored once its heartbeat is this old. Equals the default of evidence_lock_stale_seconds.
 LOCK_STALE_SEC = 1800
 ARM = "Arm it on a host of the active region: holdfast region auto on"
+
+
+class AutoStatus(TypedDict, total=False):
+    """The output of `holdfast region auto`. If `off` changes nothing, it prints only ``changed``."""
+
+    state: str  # one of STATES
+    reason: str  # why it is not armed
+    claimable: bool  # a manual failover to this region can wait out the old region's leases instead of fencing it
+    changed: bool  # only for `off`
 
 
 class Report(NamedTuple):
@@ -79,7 +90,7 @@ def missing_agents(view: View, nodes: list[str]) -> str:
     return missing and f"no agent reports for the standby's {missing}. Run `docker logs failover` there"
 
 
-def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
+def plan(status: RegionStatus, other: str, rpo_sec: float) -> PromotionPlan:
     """Plan an automatic failover: the runbook's plan, with no node excluded and no loss accepted beyond the RPO.
 
     It also refuses situations that need an operator's decision. LEASE_SEC is subtracted from the RPO, because the old
@@ -105,7 +116,7 @@ def read_lock(text: str, now: float) -> tuple[str, bool]:
     Return why it pauses takeovers ('' if it does not), and whether a drill of automatic failover holds it.
     """
     try:
-        lock = json.loads(text)
+        lock: LockHolder = json.loads(text)
         if now - lock["heartbeat"] > LOCK_STALE_SEC:
             return "", False
         if lock.get("allows_failover"):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 import time
-from typing import Any
 
 from ..nodes.poll import RegionNodes
 from ..nodes.switch import parse
@@ -37,8 +36,8 @@ def on_terminal() -> bool:
     return os.environ.get("HOLDFAST_TERMINAL") == "1" or (sys.stdout.isatty() and sys.stderr.isatty())
 
 
-def describe(result: dict[str, Any]) -> str:
-    if "state" not in result:
+def describe(result: auto.AutoStatus) -> str:
+    if not result.get("state"):
         return "Nothing was changed."
     summary, reason = f"Automatic failover {_SUMMARIES[result['state']]}", result["reason"]
     return f"{summary}. {reason}" if reason == auto.ARM else f"{summary}: {reason}" if reason else f"{summary}."
@@ -53,12 +52,7 @@ class Auto:
     def run(self, steps: lease.Steps[lease.R]) -> lease.R:
         return perform(steps, self._own, self._peers, self._witness)
 
-    def status(self) -> dict[str, Any]:
-        """Return the state of automatic failover.
-
-        "claimable" means that a manual failover to this region can wait for the old region's leases to expire instead
-        of fencing it.
-        """
+    def status(self) -> auto.AutoStatus:
         if self._settings.witness is None:
             return {"state": lease.OFF, "reason": NOT_CONFIGURED, "claimable": False}
         poll, view = self._own.poll(), self._witness.poll()

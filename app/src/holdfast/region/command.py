@@ -13,7 +13,7 @@ import secrets
 import sys
 import time
 from argparse import Namespace
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, replace
 from enum import IntEnum
 from typing import Any
@@ -28,6 +28,7 @@ from ..settings import NodeSettings
 from ..telemetry.audit import Audit
 from . import lease, switchover
 from .adoption import RestoreTarget, adopt_plan, nodes_to_check_membership
+from .auto import AutoStatus
 from .auto_command import Auto, describe, on_terminal
 from .fence import FenceResult, await_replicas, fence_region
 from .opening import opening
@@ -278,7 +279,7 @@ class RegionCommand:
     def _auto(self, arguments: Namespace) -> int:
         """Run `region auto`. On a terminal, `on` and `off` print a sentence instead of JSON and an audit line."""
         as_json = arguments.json or arguments.switch == "status" or not on_terminal()
-        result: dict[str, Any] = {}
+        result: AutoStatus = {}
         try:
             if arguments.switch == "on":
                 self._failover.arm()
@@ -418,7 +419,7 @@ class RegionCommand:
             raise RegionRefused(f"--confirm {name}: this region is {self._region}")
         return name is not None
 
-    def _finish(self, code: Exit, result: dict[str, Any], message: str = "") -> int:
+    def _finish(self, code: Exit, result: Mapping[str, object], message: str = "") -> int:
         sys.stdout.write(json.dumps({"result": code.name.lower(), **result}) + "\n")
         if message:
             _warn(message)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import UTC, datetime
-from typing import Any
+from typing import TypedDict
 
 from ..nodes.guard import VOTING, membership_mismatch
 from ..nodes.status import majority
@@ -16,6 +16,7 @@ from ..settings import TOMBSTONE_GRACE_SEC
 from . import status_json, switchover
 from .promotion import UnfitNodes, promote_plan
 from .serving import RegionRefused
+from .status_json import NodeStatus, RegionStatus
 
 # Added to the replicas' epoch if the other region is unreachable, because it may have been fenced and reopened since.
 UNREACHABLE_EPOCH_MARGIN = 10
@@ -24,32 +25,40 @@ UNREACHABLE_EPOCH_MARGIN = 10
 GRACE_SHARE = 0.95
 # Added to a suggested accept_data_loss, since the lag keeps growing until the runbook is run again.
 RETRY_SECONDS = 300
-Nodes = dict[str, dict[str, Any]]
+Nodes = dict[str, NodeStatus]
 
 
-def _primaries(nodes: Nodes, region: str) -> list[dict[str, Any]]:
+class PromotionPlan(TypedDict):
+    epoch: int  # the region epoch after the promotion
+    lag_seconds: float | None  # the bound on lost CP writes; None if unknown
+    loss: list[str]  # the worst-case data loss, as lines for the operator
+    behind: list[str]  # a line on each node's replication lag
+    refusals: list[str]  # cause and fix, a line each
+
+
+def _primaries(nodes: Nodes, region: str | None) -> list[NodeStatus]:
     """The primaries whose guard belongs to ``region``, which excludes detached replicas."""
     return [node for node in nodes.values() if node.get("role") == "primary" and node.get("region") == region]
 
 
-def _replicas(nodes: Nodes, other: str) -> list[dict[str, Any]]:
+def _replicas(nodes: Nodes, other: str) -> list[NodeStatus]:
     """The nodes that hold the other region's data: replicas, attached or detached."""
     return [node for node in nodes.values() if node.get("region") == other]
 
 
-def _lag(node: dict[str, Any], source: dict[str, Any]) -> float | None:
+def _lag(node: NodeStatus, source: NodeStatus) -> float | None:
     """The age in seconds of the newest replicated write. ``source`` is the node's primary in the other region.
 
     It is 0 if the replica has the fence and its primary is still fenced, because nothing is written after a fence.
     """
     if node.get("state") == "fenced" and _fenced_at(source, node.get("region"), node.get("region_epoch")):
         return 0.0
-    if node.get("lag_seconds") is not None or not node.get("heartbeat"):
+    if node.get("lag_seconds") is not None or not (heartbeat := node.get("heartbeat")):
         return node.get("lag_seconds")
-    return max(0.0, (datetime.now(UTC) - datetime.fromisoformat(node["heartbeat"])).total_seconds())
+    return max(0.0, (datetime.now(UTC) - datetime.fromisoformat(heartbeat)).total_seconds())
 
 
-def _fenced_at(node: dict[str, Any], region: Any, epoch: Any) -> bool:
+def _fenced_at(node: NodeStatus, region: str | None, epoch: int | None) -> bool:
     """Whether this is a primary fenced at ``epoch``. A replica does not count: its fence may have been lifted."""
     return bool(_primaries({"": node}, region)) and node.get("state") == "fenced" and node.get("region_epoch") == epoch
 
@@ -63,7 +72,7 @@ def _epoch(nodes: Nodes, region: str) -> int:
 
 
 def _unfinished_epoch(
-    epoch: int, fenced: bool, old: list[dict[str, Any]], new: list[dict[str, Any]], replicas: list[dict[str, Any]]
+    epoch: int, fenced: bool, old: list[NodeStatus], new: list[NodeStatus], replicas: list[NodeStatus]
 ) -> int:
     """Return the epoch of an unfinished failover or switchover, or 0.
 
@@ -81,7 +90,7 @@ def _unfinished_epoch(
     return epoch if (fenced or marked) and not any(node.get("region_epoch") == epoch for node in ended) else 0
 
 
-def _next_epoch(status: dict[str, Any], other: str) -> int:
+def _next_epoch(status: RegionStatus, other: str) -> int:
     """Return the epoch for a new failover or switchover.
 
     Add a margin to the highest known epoch, unless a majority of the other region's primaries report their epoch.
@@ -90,7 +99,7 @@ def _next_epoch(status: dict[str, Any], other: str) -> int:
     return int(status["epoch"]) + (1 if seen else UNREACHABLE_EPOCH_MARGIN)
 
 
-def _is_unsettled(ours: list[dict[str, Any]], epoch: int) -> bool:
+def _is_unsettled(ours: list[NodeStatus], epoch: int) -> bool:
     """Whether a promotion to ``epoch`` can still be rerun: some nodes are *promoted*, but none is a *member* yet.
 
     A rerun can include a node that the promotion missed, or settle without it. Region restores do not count, because
@@ -131,10 +140,11 @@ def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
     ]
 
 
-def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]) -> None:
+def _check_promotion(status: RegionStatus, epoch: int, without: frozenset[str]) -> None:
     """Dry-run `holdfast region promote` as if the replicas were already detached. Raises RegionRefused."""
     own, peers = (
-        {name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers")
+        {name: status_json.load(name, node) for name, node in side.items()}
+        for side in (status["nodes"], status["peers"])
     )
     if reason := membership_mismatch((node.guard for node in own.values()), own):
         raise RegionRefused(reason)
@@ -152,7 +162,7 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
         )
 
 
-def _dry_run(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
+def _dry_run(status: RegionStatus, epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
     """Return (reasons why the promotion would be refused, nodes to exclude for it to succeed).
 
     The second item is None if excluding nodes does not help.
@@ -215,7 +225,7 @@ def _loss(lag: float | None, lags: dict[str, float], without: frozenset[str]) ->
     return [f"CP writes lost at most: {cp}", f"AP writes lost at most: {ap}{given_up}"]
 
 
-def _behind(name: str, node: dict[str, Any], peer: dict[str, Any]) -> str:
+def _behind(name: str, node: NodeStatus, peer: NodeStatus) -> str:
     if not node.get("reachable"):
         return f"{name}: unreachable"
     lag, theirs, ours = _lag(node, peer), peer.get("offset"), node.get("primary_offset")
@@ -225,20 +235,18 @@ def _behind(name: str, node: dict[str, Any], peer: dict[str, Any]) -> str:
 
 
 def region_plan(
-    status: dict[str, Any],
+    status: RegionStatus,
     other: str,
     rpo_seconds: float,
     accept_data_loss: float = 0,
     without: list[str] | None = None,
     planned: bool = False,
-) -> dict[str, Any]:
+) -> PromotionPlan:
     """Plan a failover. ``status`` comes from the region to be promoted, and ``other`` is the active region.
 
     ``without``: permanently lost nodes. ``planned``: both regions are healthy, and no write may be lost.
 
-    Returns {"epoch", "lag_seconds" (the bound on lost CP writes; None: unknown), "loss" (lines for the operator),
-    "behind" (a line for each node), "refusals" (cause and fix, a line each)}. A run with all the arguments that the
-    refusals suggest will be accepted.
+    A run with all the arguments that the refusals suggest will be accepted.
     """
     region, peers, left_out = status["region"], status["peers"], frozenset(without or [])
     nodes = {name: node for name, node in status["nodes"].items() if name not in left_out}
@@ -288,7 +296,7 @@ def region_plan(
     }
 
 
-def region_serves(status: dict[str, Any], other: str) -> list[str]:
+def region_serves(status: RegionStatus, other: str) -> list[str]:
     """Check that the region that reported ``status`` is the only active one, and return the refusals.
 
     A region that was fenced by an unfinished switchover passes too, so that the switchover can resume.

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, Final, NotRequired, TypedDict
 
 from ..nodes.guard import FENCED, Guard, recorded
 from ..nodes.status import Status, Statuses, serving_epoch
 from ..settings import NodeSettings
 
 #: Attributes of Status that are printed under their own name, and only if they are set.
-_OPTIONAL = (
+_OPTIONAL: Final = (
     "restored_to",
     "history",
     "history_before",
@@ -23,23 +22,78 @@ _OPTIONAL = (
 )
 
 
-def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epoch: int = 0) -> dict[str, Any]:
-    """Build the output. "epoch" is the highest known one, including fences; "serving_epoch" is that of our voters."""
+class NodeStatus(TypedDict, total=False):
+    """One node. If it is unreachable, it has only the first two fields. nodes/status.py explains the others."""
+
+    reachable: bool
+    reason: str
+    role: str  # primary or replica
+    link: str  # to its primary: up or down; "-" on a primary
+    confirmed: bool  # since its last restart
+    keys: int | None
+    offset: int | None
+    lag_seconds: float | None
+    heartbeat: str | None  # ISO 8601
+
+    # From the node's guard, or None without one. A replica has its primary's guard.
+    state: str | None
+    region: str | None
+    node: str | None
+    region_epoch: int | None
+    membership_epoch: int | None
+    recorded_nodes: list[str] | None
+    incarnation: str | None
+
+    # Only on a replica.
+    primary_offset: int | None
+    link_down_seconds: int | None
+
+    # Only where they apply.
+    fenced_from: str  # the state before the fence
+    restored_to: str
+    history: int
+    history_before: int | None
+    fenced_epoch: int | None
+    copied_ms: int | None
+    horizon_ms: int
+    note: str
+    switchover: str
+    problem: str
+
+
+class RegionStatus(TypedDict):
+    """Both regions, as a host of ``region`` sees them."""
+
+    region: str
+    epoch: int  # the highest known region epoch, including fences
+    serving_epoch: int  # that of this region's voters, or 0
+    tombstone_grace_seconds: NotRequired[float]  # older releases omit it
+    changing: NotRequired[list[str]]  # the nodes that are joining or leaving
+    nodes: dict[str, NodeStatus]
+    peers: dict[str, NodeStatus]  # the other region's nodes
+
+
+def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epoch: int = 0) -> RegionStatus:
     epochs = [s.guard.region_epoch for s in (*own.values(), *peers.values()) if s.guard is not None]
-    fields: dict[str, Any] = {"region": settings.region, "epoch": max([*epochs, foreign_epoch])}
-    fields |= {"serving_epoch": serving_epoch(own, settings.region)}
-    fields |= {"tombstone_grace_seconds": settings.tombstone_grace_sec}
+    fields: RegionStatus = {
+        "region": settings.region,
+        "epoch": max([*epochs, foreign_epoch]),
+        "serving_epoch": serving_epoch(own, settings.region),
+        "tombstone_grace_seconds": settings.tombstone_grace_sec,
+        "nodes": {name: dump(status) for name, status in own.items()},
+        "peers": {name: dump(status) for name, status in peers.items()},
+    }
     if settings.changing:
         fields["changing"] = sorted(settings.changing)
-    return fields | {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
+    return fields
 
 
-def dump(status: Status) -> dict[str, Any]:
+def dump(status: Status) -> NodeStatus:
     if not status.reachable:
         return {"reachable": False, "reason": status.reason}
     guard = status.guard
     beat = status.heartbeat_ms
-    fields: dict[str, Any] = {"reachable": True, "role": status.role, "link": status.link}
+    fields: NodeStatus = {"reachable": True, "role": status.role, "link": status.link}
     fields |= {"state": guard.state if guard else None, "region": guard.region if guard else None}
     fields |= {"node": guard.node if guard else None, "region_epoch": guard.region_epoch if guard else None}
     fields |= {"membership_epoch": guard.membership_epoch if guard else None}
@@ -54,12 +108,15 @@ def dump(status: Status) -> dict[str, Any]:
     if status.fenced_from or (guard is not None and guard.state == FENCED):
         fields["fenced_from"] = status.fenced_from
     unset = Status(True)
-    fields |= {name: getattr(status, name) for name in _OPTIONAL if getattr(status, name) != getattr(unset, name)}
-    problems = [p for p in (status.reason, status.fault) if p]
-    return fields | ({"problem": "; ".join(problems)} if problems else {})
+    for name in _OPTIONAL:
+        if getattr(status, name) != getattr(unset, name):
+            fields[name] = getattr(status, name)
+    if problems := [p for p in (status.reason, status.fault) if p]:
+        fields["problem"] = "; ".join(problems)
+    return fields
 
 
-def load(name: str, fields: Mapping[str, Any]) -> Status:
+def load(name: str, fields: NodeStatus) -> Status:
     """Parse the fields that are needed to plan a promotion.
 
     Hosts may run an older release than the runbook, so missing fields get their defaults.
@@ -67,11 +124,12 @@ def load(name: str, fields: Mapping[str, Any]) -> Status:
     if not fields["reachable"]:
         return Status(False, fields["reason"])
     guard = None
-    if fields.get("state"):
-        epochs = fields["region_epoch"], fields.get("membership_epoch", 1)
+    if state := fields.get("state"):  # then no field of the guard is None
+        epochs = fields["region_epoch"] or 0, fields.get("membership_epoch", 1) or 0
         nodes = recorded(fields.get("recorded_nodes") or ())
-        guard = Guard(fields["state"], fields["region"], fields.get("node", name), *epochs, "", nodes)
+        guard = Guard(state, fields["region"] or "", fields.get("node", name) or "", *epochs, "", nodes)
     beat = fields.get("heartbeat")
+    optional: dict[str, Any] = {field: fields[field] for field in _OPTIONAL if field in fields}
     return Status(
         True,
         role=fields["role"],
@@ -79,5 +137,5 @@ def load(name: str, fields: Mapping[str, Any]) -> Status:
         fenced_from=fields.get("fenced_from", ""),
         heartbeat_ms=round(datetime.fromisoformat(beat).timestamp() * 1000) if beat else None,
         fault=fields.get("problem", ""),
-        **{field: fields[field] for field in _OPTIONAL if field in fields},
+        **optional,
     )
