@@ -133,7 +133,7 @@ def outputs_are_set_by_their_entry_point(root: Path) -> list[str]:
                 violations.append(f"{role.name}: {output['from']} does not set {name}")
             if name in taken or not re.fullmatch(rf"{role.name}_[a-z_0-9]+", name):
                 violations.append(f"{role.name}: output {name} needs a snake_case {role.name}_ name that no input or play uses")
-            if output.keys() != {"from", "description"}:
+            if output.keys() - {"type"} != {"from", "description"}:
                 violations.append(f"{role.name}: output {name} has the keys {list(output)}; quote a description that has a comma")
     return violations
 

@@ -1,2 +1,7 @@
-app_host_version: {from: version, description: The version and settings that are deployed on this host (`given`) and that its variables define (`wanted`).}
-app_joined_nodes: {from: join, description: The nodes that were empty or recovering and have now joined.}
+app_host_version:
+  from: version
+  type: holdfast_ops.rollout.app_version.HostVersions
+  description: The version and settings that are deployed on this host (`given`) and that its variables define (`wanted`).
+app_joined_nodes:
+  from: join
+  description: The nodes that were empty or recovering and have now joined.

@@ -1,1 +1,4 @@
-restore_sources: {from: find, description: The backup that each node will be restored from.}
+restore_sources:
+  from: find
+  type: list[holdfast_ops.restore.download.RestoreSource]
+  description: The backup that each node will be restored from.

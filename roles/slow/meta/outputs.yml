@@ -1,1 +1,4 @@
-slow_plan: {from: plan, description: "The `host`, app instances (`replicas`) and `nodes` to stop or start."}
+slow_plan:
+  from: plan
+  type: holdfast.slow.plan.Plan
+  description: "The `host`, app instances (`replicas`) and `nodes` to stop or start."
