@@ -3,9 +3,9 @@
 import pytest
 from holdfast_ops.runbook import validation
 
-from tests.support import ROOT
+from tests.support import ROOT, plans
 from tests.support.loaded_ansible import playbook
-from tests.support.runbook_stage import ROLE_FACTS, RUNBOOK_ARGUMENTS, Stage, phase_of, plays
+from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage, phase_of, plays
 
 RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
 #: `bin/test` covers dr_failover, and `bin/test proofs` the other runbooks.
@@ -130,7 +130,7 @@ def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
 
 
 def test_replacing_a_running_host_drains_it_and_stops_before_rebuilding(stage):
-    done = stage.run("replace_host", upkeep_replace_plan=ROLE_FACTS["upkeep_replace_plan"] | {"lives": True})
+    done = stage.run("replace_host", upkeep_replace_plan=plans.replacement("b1", lives=True))
     called = {entry for _, entry, _ in done.called}
     assert done.code == 0 and done.records[0]["verdict"] == "passed", done.output
     assert "upkeep/drain" in called and not called & {"playbooks/hosts", "playbooks/zones", "upkeep/back"}, called

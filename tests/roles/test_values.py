@@ -16,8 +16,9 @@ from ansible.template import Templar, trust_as_template
 from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 
-from tests.support import ROOT
+from tests.support import ROOT, plans
 from tests.support.role_sources import load, role_tasks, roles, specs, templates
+from tests.support.service.statuses import AWAY
 
 #: A host that has nodes and is also a name server.
 HOST = "d1.west.example.net"
@@ -36,14 +37,14 @@ FACTS: dict[str, Any] = {
     "__evidence_stale": "Pull first.",
     "__pki_trusted": {"stdout": "the certificate of another CA"},
     "__redis_node_observed": {"nodes": [{"name": "db_g1", "role": None, "recorded_role": None}]},
-    "region_status": {"region": "west", "epoch": 3, "nodes": {"db_g1": {"reachable": False, "reason": "refused"}}, "peers": {}},
+    "region_status": plans.status("west", {"db_g1": AWAY}, {}),
     "__region_unreached": ["a1.east.example.net"],
     "__restore_epoch": 3,
     "ansible_play_hosts": [],
     "dns_failover_epoch": 3,
     "item": NODE | {0: {"stat": {"exists": False}}, 1: {"stdout": "a run"}},
     "monitoring_fault": {"kind": "power", "at": "2026-05-01T10:14:59.000Z"},
-    "recovery_plan": {"activated": False},
+    "recovery_plan": plans.recovery(),
     "restore_undo": "a run",
     "verify_monitors": [],
     "verify_node_zones": ["a", "b", "c"],

@@ -6,10 +6,10 @@ import shutil
 
 import pytest
 
-from tests.support import ROOT
+from tests.support import ROOT, plans
 from tests.support.containers import CLUSTER_LOGIN, redis_cli
 from tests.support.programs import write_program
-from tests.support.runbook_stage import ROLE_FACTS, Stage
+from tests.support.runbook_stage import Stage
 from tests.support.service.cluster import program
 from tests.support.service.two_regions import NAMES
 from tests.support.service.witnessed import running
@@ -17,10 +17,7 @@ from tests.support.stubs import Stub
 from tests.support.waiting import wait_for
 
 NODES = {"a1": ["db_g1"], "b1": ["db_g2"], "c1": ["db_g3"], "d1": list(NAMES), "o1": []}
-REGIONS = {
-    region: {"nodes": [{"name": name, "host": host} for host in hosts for name in NODES[host]], "edges": [{"host": host} for host in hosts]}
-    for region, hosts in {"west": ["a1", "b1", "c1"], "east": ["d1"]}.items()
-}
+REGIONS = plans.layout(west=["a1", "b1", "c1"], east=["d1"] * 3)
 LAYOUT = {
     "upkeep_regions": REGIONS,
     "upkeep_nodes": f"{{{{ {NODES}[inventory_hostname] }}}}",
@@ -28,7 +25,7 @@ LAYOUT = {
     "upkeep_witness_host": "o1",
     "witness_wanted": True,
 }
-UPDATE_STANDBY = {"upkeep_update_plan": ROLE_FACTS["upkeep_update_plan"] | {"hosts": ["d1"], "outages": [["d1"]]}}
+UPDATE_STANDBY = {"upkeep_update_plan": plans.update("d1")}
 
 
 @pytest.fixture
@@ -60,7 +57,7 @@ def called(run, entry):
 
 
 def replace_standby(stage, lives):
-    plan = ROLE_FACTS["upkeep_replace_plan"] | {"lives": lives}
+    plan = plans.replacement("d1", lives, REGIONS)
     return stage.run("replace_host", host="d1", confirm="d1", upkeep_replace_plan=plan, **LAYOUT)
 
 
@@ -99,12 +96,13 @@ def test_without_the_standby_the_witness_is_not_restarted(stage, world):
 
 @pytest.mark.long
 def test_a_departing_zone_is_drained_only_if_another_edge_serves(stage, world):
-    change = ROLE_FACTS["membership_change"] | {"during": REGIONS, "leaving_hosts": {"c1": "a1"}}
-    run = stage.run("change_zones", membership_change=change, **LAYOUT)
+    after = plans.layout(west=["a1", "b1", None, "a1"], east=["d1", "d1", None, "d1"])
+    change = plans.membership(REGIONS, after)
+    run = stage.run("change_zones", confirm="west", membership_change=change, **LAYOUT)
     assert run.code != 0 and not called(run, "membership/begin") and "c1/edge" in run.output, run.output
 
     apps = [world.west.run("serve", mode) for mode in ("cp", "ap")]
     wait_for("both serve", lambda: all(app.ready() for app in apps))
     edge = {"upkeep_urls": f"{{{{ {[f'http://127.0.0.1:{app.port}' for app in apps]} if upkeep_nodes else [] }}}}", "upkeep_zone": "shared"}
-    run = stage.run("change_zones", membership_change=change, **LAYOUT | edge)
+    run = stage.run("change_zones", confirm="west", membership_change=change, **LAYOUT | edge)
     assert run.code == 0, run.output

@@ -13,8 +13,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from holdfast_ops.hosts.replacement import replacement_steps
 
-from tests.support import ROOT
+from tests.support import ROOT, plans
 from tests.support.loaded_ansible import playbook
 from tests.support.role_modules import copy_common
 from tests.support.role_sources import tasks
@@ -48,71 +49,48 @@ RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
         "confirm": "b",
         "drills_allowed": True,
         "evidence_drill": False,  # the stub roles start no probe, so there is nothing to measure
-        "drill_zone_target": {"host": "b1"},  # set here, because in ROLE_FACTS it would turn every drill into a zone drill
+        "drill_zone_target": plans.zone_drill("b"),  # in ROLE_FACTS, it would turn every drill into a zone drill
     },
 }
-VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
+ROTATION = plans.rotation("use", ["tokens"])
 #: Facts that the real roles would set.
 ROLE_FACTS: dict[str, Any] = {
-    "region_promotion_plan": {"epoch": 4, "loss": [], "behind": []},
+    "region_promotion_plan": plans.promotion(),
     "data_format_host_state": {"format": 1},
     "drill_current_values": {"stdout_lines": ["{}"]},
     "drill_missing_credentials": [],
-    "region_status": {"epoch": 3, "nodes": {}},
+    "region_status": plans.STANDBY,
     "region_switchover_supported": True,
     "region_unused_epoch": 0,
-    "region_opening_plan": {"epoch": 4, "lines": ["why", "what is left behind"]},
+    "region_opening_plan": plans.reopening(),
     "region_differences": {"healable": 1, "unread": {}, "causes": []},
-    "restore_region_planned": {"run": "r", "to": "newest", "undo": "", "abandon": "", "fence": 4, "begun": False, "lines": ["back"]},
-    "recovery_planned": {
-        "region": "east",
-        "activated": False,
-        "restored": ["db_g1"],
-        "emptied": [],
-        "certificate": "a chain",
-        "lines": ["restore db_g1"],
-    },
+    "restore_region_planned": plans.restore(RUNBOOK_ARGUMENTS["restore_region"]["to"]),
+    "recovery_planned": plans.recovery(),
     "restore_region_included_nodes": ["db_g1"],
     "restore_region_pending_nodes": ["db_g1"],
-    "restore_region_active_epoch": 3,
+    "restore_region_active_epoch": plans.EPOCH,
     "restore_region_needs_fence": True,
-    "rotation_selected_kinds": ["tokens"],
-    "rotation_planned_steps": ["accept", "use"],
-    "rotation_steps_to_run": ["accept", "use"],
-    "rotation_store_result": {"given": {}},
+    "rotation_selected_kinds": ROTATION["kinds"],
+    "rotation_planned_steps": ROTATION["steps"],
+    "rotation_steps_to_run": ROTATION["steps"],
+    "rotation_store_result": ROTATION,
     "backup_drill_results": [],
     "drill_client_timings": {},
     "drill_zone_steps": ["isolate b1"],
-    "versions_source": VERSION,
-    "versions_requested": VERSION,
-    "versions_target": VERSION | {"version": "9c1d0000-5b1e0c"},
+    "versions_source": plans.version("3f2a91c2-5b1e0c"),
+    "versions_requested": plans.version("3f2a91c2-5b1e0c"),
+    "versions_target": plans.version("9c1d0000-5b1e0c"),
     "versions_rollout_needed": True,
     "versions_canary_host": "a1",
     "versions_outdated_images": ["app", "edge"],
-    "membership_change": {
-        "serving": "east",
-        "asked": "a1",
-        "wanted": ["db_g1"],
-        "begun": False,
-        "leaving": ["db_g4"],
-        "leaving_hosts": {"192.0.2.14": "a1"},
-        "without": [],
-        "during": {},
-        "after": {},
-        "note": {"changing": ["db_g4"]},
-        "lines": ["db_g4 leaves"],
-    },
-    "slow_plan": {"host": "a1", "nodes": ["db_g1"], "replicas": ["app_cp_1"]},
-    "upkeep_replace_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "before_ssh": "", "asked": "a1", "votes": True},
-    "upkeep_update_plan": {
-        "hosts": ["a1", "o1"],
-        "there": ["a1", "b1", "d1", "o1"],
-        "lines": ["update two hosts"],
-        "goes_on": False,
-        "outages": [["a1"], ["o1"]],
-        "rest": "",
-    },
-    "upkeep_replace_steps": ["make b1 of the empty host"],
+    "membership_change": plans.membership(
+        before=plans.layout(east=["a1", "b1", "a1", "c1", "c1"], west=["d1"] * 5),
+        after=plans.REGIONS,
+    ),
+    "slow_plan": plans.slow_host(),
+    "upkeep_replace_plan": plans.replacement("b1"),
+    "upkeep_update_plan": plans.update("a1", "o1"),
+    "upkeep_replace_steps": replacement_steps(plans.replacement("b1"), plans.ADDRESSES["b1"], []),
 }
 
 
@@ -277,7 +255,8 @@ class Stage:
             "operations": {"hosts": {"o1": host("o1")}},
             "name_servers": {"hosts": {"o1": {}, "d1": {}}},
         }
-        (place / "hosts.yml").write_text(yaml.safe_dump({"all": {"vars": variables, "children": children}}))
+        inventory = {"all": {"vars": variables, "children": children}}
+        (place / "hosts.yml").write_text(yaml.dump(inventory, Dumper=yaml.CSafeDumper))
         return place / "hosts.yml"
 
     def run(self, runbook: str, *options: str, dead: tuple[str, ...] = (), without: tuple[str, ...] = (), **more: Any) -> Run:

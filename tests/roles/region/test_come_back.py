@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from tests.support import ROOT
+from tests.support import ROOT, plans
 from tests.support.containers import LIST_RUNNING
 from tests.support.runs import Runs
 from tests.support.stubs import Reply, Stub
@@ -51,7 +51,7 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
         "region_replay": replay,
         "drill_urls": {"cp": "", "ap": ""},
         "__drill_python": [str(tmp_path / "holdfast")],
-        "region_status": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
+        "region_status": plans.ACTIVE,
     }
     code, output = runs.run("-e", json.dumps(given))
     assert (code == 0) == passes, output
