@@ -23,7 +23,7 @@ APP, CLI, LIB = "app/src/holdfast", "cli/holdfast_cli", "lib/holdfast_ops"
 #: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches slashes. A file affects
 #: the groups of every row that it matches.
 AREAS = {
-    "*.md docs LICENSE .* app/tests/unit tests/policy tests/lint": "",
+    "*.md docs mkdocs.yml LICENSE .* app/tests/unit tests/policy tests/lint": "",
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
     "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",

@@ -60,6 +60,7 @@ def commands(root: Path = paths.ROOT) -> list[list[str]]:
         ["mypy", *(name for name in python if not name.startswith(NOT_TYPE_CHECKED))],
         ["mypy", "--config-file", "app/pyproject.toml", "--cache-dir", ".mypy_cache/app", "app/src/holdfast"],
         ["yamllint", "--strict", "."],
+        ["mkdocs", "build", "--strict"],
         ["ruff", "check", ".", *scripts],
         ["ruff", "format", "--check", ".", *scripts],
         ["shellcheck", *shell],
@@ -80,5 +81,5 @@ def _first_line(path: Path) -> bytes:
 if __name__ == "__main__":
     chosen = [command for command in commands() if Path(command[0]).name in sys.argv[1:]]
     if not chosen:
-        sys.exit("usage: python -m holdfast_cli.dev.lint {ansible-lint,mypy,ruff,shellcheck,yamllint} ...")
+        sys.exit("usage: python -m holdfast_cli.dev.lint {ansible-lint,mkdocs,mypy,ruff,shellcheck,yamllint} ...")
     sys.exit(max(subprocess.run(command, cwd=paths.ROOT).returncode != 0 for command in chosen))
