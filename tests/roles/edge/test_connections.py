@@ -5,6 +5,7 @@ import socket
 import ssl
 import subprocess
 import threading
+import time
 from contextlib import ExitStack, closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -106,9 +107,8 @@ def edge(running_edge):
     running_edge.release.clear()
     for backend in ("cp_zone", "cp_live"):
         running_edge.set_health("up", backend)
-    wait_for(
-        "the connection rate falls", lambda: running_edge.statistic("rate") < 30, seconds=30, logs=[running_edge.place / "edge.log"]
-    )  # earlier tests' connections
+    logs = [running_edge.place / "edge.log"]
+    wait_for("earlier tests' connection rate falls", lambda: running_edge.statistic("rate") < 4, seconds=30, logs=logs)
     return running_edge
 
 
@@ -211,6 +211,13 @@ def test_a_reconnect_storm_is_damped_but_no_client_stays_with_an_edge_that_canno
         edge.storm()
         assert not closed_after(503, new)
         assert closed_after(503, old) == (health == "down")
+
+
+def test_a_client_without_backoff_costs_a_standby_few_handshakes(edge, http1):
+    edge.set_health("down")
+    before, started = edge.connections(), time.monotonic()
+    assert {http1(503) for _ in range(100)} == {503}
+    assert edge.connections() - before <= 12 * (time.monotonic() - started + 1.5)
 
 
 def test_an_edge_with_a_long_queue_keeps_the_connections_that_it_refuses(edge, http1):
