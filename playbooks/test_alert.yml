@@ -11,7 +11,8 @@
         that: ansible_play_hosts_all | intersect(monitors_there) | length > 0
         fail_msg: >-
           {{ '--limit leaves out every monitor. Name one of ' ~ monitors_there | join(', ') if monitors_there else
-             'This inventory has no monitor. Put a host into the group monitors, leave monitoring_wanted on, and run holdfast-deploy site' }}.
+             'This inventory has no monitor. Put a host into the group monitors, '
+             ~ 'leave monitoring_wanted on, and run holdfast-deploy site' }}.
         quiet: true
       run_once: true
 

@@ -135,7 +135,8 @@
         name: drill
         tasks_from: remove_keys
       vars:
-        asked_edge: "{{ (public_edges[hostvars.localhost.serving_region] | first).address }}"  # noqa: var-naming[no-role-prefix] - for drill_urls
+        asked_edge: >-  # noqa: var-naming[no-role-prefix] - for drill_urls
+          {{ (public_edges[hostvars.localhost.serving_region] | first).address }}
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

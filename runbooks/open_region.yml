@@ -7,7 +7,8 @@
 #   seconds of them.
 # Duration: under a minute.
 # Rollback: dr_failback.yml
-# Command: holdfast-deploy run open_region -i INVENTORY -e to=east -e 'reason="both regions lost power at 03:10; east was active"'
+# Command: holdfast-deploy run open_region -i INVENTORY -e to=east \
+#   -e 'reason="both regions lost power at 03:10; east was active"'
 #
 # The other region's data is not overwritten. dr_follow.yml does that later, after exporting its unreplicated writes.
 - name: "1 Open: check arguments"

@@ -5,7 +5,8 @@
 # Impact: none. With write=yes, clients see the old values as ordinary writes.
 # Duration: the time to write and load each node's data once (about a minute per few GB).
 # Rollback: restore_key.yml (to a time just before this run)
-# Command: holdfast-deploy run restore_key -i INVENTORY -e mode=cp -e key=cart:17 -e to=2026-05-01T10:14:59Z -e 'reason="ticket 4711"'
+# Command: holdfast-deploy run restore_key -i INVENTORY -e mode=cp -e key=cart:17 -e to=2026-05-01T10:14:59Z \
+#   -e 'reason="ticket 4711"'
 #
 # A key that a client changes during the run is reported and left alone, as is a key that was deleted at the target time. The values are
 # saved in the run's evidence directory, readable only by the operator; delete them when you are done. An OpenTofu or Terraform state is

@@ -8,7 +8,8 @@
 #   only in its saved data; undo brings them back.
 # Duration: a minute plus twice Redis's load time. From empty, about a minute per 500,000 keys.
 # Rollback: restore_node.yml (with undo=<run>)
-# Command: holdfast-deploy run restore_node -i INVENTORY -e host=a1 -e node=db_g1 -e to=newest -e 'reason="disk of a1 replaced"'
+# Command: holdfast-deploy run restore_node -i INVENTORY -e host=a1 -e node=db_g1 -e to=newest \
+#   -e 'reason="disk of a1 replaced"'
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true

@@ -6,7 +6,8 @@
 # Impact: reads and writes fail while the nodes' data is swapped and loaded. Clients then see the state at the target time.
 # Duration: a minute, plus the time to write each node's data and load it twice. The service is down for the second load.
 # Rollback: restore_region.yml (with undo=<run>: the previous data returns, and writes since the restore are lost)
-# Command: holdfast-deploy run restore_region -i INVENTORY -e to=2026-05-01T10:14:59Z -e 'reason="the 10:15 deployment emptied carts"'
+# Command: holdfast-deploy run restore_region -i INVENTORY -e to=2026-05-01T10:14:59Z \
+#   -e 'reason="the 10:15 deployment emptied carts"'
 #
 # The previous data stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. Repeat the command to resume an interrupted
 # run.

@@ -6,7 +6,8 @@
 # Impact: none, if clients trust the new CA before stage=use. Open connections keep their old certificates.
 # Duration: about a minute per host and stage.
 # Rollback: rotate_certificates.yml (rotate again)
-# Command: holdfast-deploy run rotate_certificates -i INVENTORY -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
+# Command: holdfast-deploy run rotate_certificates -i INVENTORY -e renew=ca -e stage=accept \
+#   -e 'reason="a host was stolen"'
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true

@@ -139,7 +139,8 @@ def _terminal_options() -> list[str]:
 def _volumes(socket: str) -> list[str]:
     same_path = [str(ROOT), "/sys/fs/cgroup", "/root/.local/state/holdfast"]  # the last has the runbooks' logs
     volumes = [f"{path}:{path}" for path in same_path]
-    volumes += [f"{socket}:/run/docker.sock", "/tmp", f"{NAME}-venv-{_digest(bytes(ROOT))}:{(ROOT / '.venv').resolve()}"]  # noqa: S108
+    volumes += [f"{socket}:/run/docker.sock", "/tmp"]  # noqa: S108
+    volumes.append(f"{NAME}-venv-{_digest(bytes(ROOT))}:{(ROOT / '.venv').resolve()}")
     if (ROOT / ".git").is_file():  # a worktree or submodule, whose history is elsewhere
         git = ROOT / (ROOT / ".git").read_text().partition("gitdir:")[2].strip()
         if (git / "commondir").exists():

@@ -165,6 +165,14 @@ def _record(path: Path) -> RunRecord:
         return {"drill": True, "fault": {"kind": "unknown"}}
 
 
+def _drill_summary(record: RunRecord) -> str:
+    rpo = record.get("loss_window_seconds") or record["rpo_seconds"]
+    lost = record.get("lost_acked_total") or (
+        (record["lost_acked_writes"] or 0) + (record.get("lost_acked_after_fault") or 0)
+    )
+    return f"{record['started']}: RTO {record['rto_seconds']} s, RPO {rpo} s, {lost} writes lost"
+
+
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
     """Builds the checklist item that requires a recent passed drill: a failover or, without a standby, a zone drill."""
     runbook = "dr_failover" if has_standby else "zone_drill"
@@ -175,8 +183,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     newest = max(passed, key=lambda record: record["started"], default=None)
     age = (now - datetime.fromisoformat(newest["started"]).timestamp()) / 86400 if newest else None
     summary = (
-        f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest.get('loss_window_seconds') or newest['rpo_seconds']} s, "
-        f"{newest.get('lost_acked_total') or (newest['lost_acked_writes'] or 0) + (newest.get('lost_acked_after_fault') or 0)} writes lost"
+        _drill_summary(newest)
         if newest
         else "no drill has passed: see docs/drills.md to run one"
         if has_standby

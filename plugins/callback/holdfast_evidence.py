@@ -5,7 +5,8 @@ name: holdfast_evidence
 type: notification
 short_description: Records the phases, durations and verdict of a runbook
 description: >-
-  Times phases and tasks of playbooks in a directory named C(runbooks), and writes C(record.json). After a failed phase it stops the
+  Times phases and tasks of playbooks in a directory named C(runbooks), and writes C(record.json).
+  After a failed phase it stops the
   run, rolls back its changes and releases the lock.
 requirements: [enable it in ansible.cfg]
 author: Holdfast

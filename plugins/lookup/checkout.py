@@ -3,7 +3,8 @@
 DOCUMENTATION = """
 name: checkout
 short_description: Describes an inventory's Git checkout, or says why it is stale
-description: Without C(deployed), returns the description that hosts record. With it, returns what the checkout lacks, or an empty string.
+description: Without C(deployed), returns the description that hosts record.
+  With it, returns what the checkout lacks, or an empty string.
 options:
   _terms: {description: The inventory's directory., required: true}
   deployed: {description: The hosts' records. The newest counts., type: list, elements: dict}

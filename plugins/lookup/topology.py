@@ -8,8 +8,10 @@ DOCUMENTATION = """
 name: topology
 short_description: Derives nodes, edges, monitors and endpoints from the inventory
 description:
-  - Each term names a view, which is a public method of holdfast_ops.topology.Topology. Keyword arguments are passed to that method.
-  - Reads the groups zones, region_NAME and operations, and each host's addresses, zone and node_number. --limit has no effect.
+  - Each term names a view, which is a public method of holdfast_ops.topology.Topology.
+    Keyword arguments are passed to that method.
+  - Reads the groups zones, region_NAME and operations, and each host's addresses, zone and node_number.
+    --limit has no effect.
   - Hosts with the same private_network reach each other at their address, and all others at their public_address.
 author: Holdfast
 """

@@ -4,7 +4,8 @@ DOCUMENTATION = """
 name: vault_text
 short_description: Reads a vault file so that secrets can be appended to it
 description:
-  - Returns the file's decrypted YAML text, comments included. The file may be encrypted, plain, or plain with single values encrypted
+  - Returns the file's decrypted YAML text, comments included.
+    The file may be encrypted, plain, or plain with single values encrypted
     (C(!vault)), which are decrypted in place. A missing file gives an empty string.
   - Secrets that YAML would parse as numbers are quoted; secrets without a value are left out.
 options:

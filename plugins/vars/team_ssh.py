@@ -7,7 +7,8 @@ DOCUMENTATION = """
 name: team_ssh
 short_description: Trusts the inventory's known_hosts file, and applies HOLDFAST_SSH_KEY
 description:
-  - Adds the file C(known_hosts) beside the inventory to the host keys that ssh trusts. An inventory's own C(ansible_ssh_args) wins.
+  - Adds the file C(known_hosts) beside the inventory to the host keys that ssh trusts.
+    An inventory's own C(ansible_ssh_args) wins.
   - The environment variable C(HOLDFAST_SSH_KEY) replaces the inventory's private key file.
 author: Holdfast
 """

@@ -21,10 +21,11 @@ from tests.support.programs import succeeded
 HOSTS = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enumerate("abc", 1)]
 HOSTS += ["d1,10.0.0.1,west,d,public=198.51.100.1,ssh=d1.example.net"]
 EAST_PRIVATE, EAST_PUBLIC = ([f"{prefix}.{n}" for n in (1, 2, 3)] for prefix in ("10.0.0", "192.0.2"))
-NAMES = """ansible_host redis_node_bind_address redis_node_other_region redis_node_advertise_address app_nodes app_peer_nodes edge_peers
-app_node_access firewall_openings firewall_redirects pki_subject_alternative_names registry_address backup_repository monitoring_hosts
-monitoring_asked logs_collector drill_resolvers drill_replay_urls drill_edge_addresses rotation_urls upkeep_urls edge_direct_addresses
-verify_from verify_address verify_source_address verify_public_address upkeep_names_seconds edge_extra_addresses"""
+NAMES = """ansible_host redis_node_bind_address redis_node_other_region redis_node_advertise_address app_nodes
+app_peer_nodes edge_peers app_node_access firewall_openings firewall_redirects pki_subject_alternative_names
+registry_address backup_repository monitoring_hosts monitoring_asked logs_collector drill_resolvers
+drill_replay_urls drill_edge_addresses rotation_urls upkeep_urls edge_direct_addresses verify_from
+verify_address verify_source_address verify_public_address upkeep_names_seconds edge_extra_addresses"""
 BALANCER = {"load_balancer_names": ["kv.example.net", "203.0.113.9"], "load_balancer_networks": ["10.0.0.0/24"]}
 BALANCER["load_balancer_addresses"] = ["203.0.113.9"]
 

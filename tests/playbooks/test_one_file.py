@@ -63,8 +63,9 @@ def test_control_an_invalid_argument_fails_validation(shapes, tmp_path):
     assert done.returncode != 0 and "redis_node_nodes" in done.stdout
 
 
-NAMES = """regions region_other redis_node_nodes firewall_openings pki_certificates pki_subject_alternative_names registry_address
-docker_engine_registry_address backup_repository drill_urls monitoring_hosts kept_directory"""
+NAMES = """regions region_other redis_node_nodes firewall_openings pki_certificates
+pki_subject_alternative_names registry_address docker_engine_registry_address backup_repository drill_urls
+monitoring_hosts kept_directory"""
 
 
 def openings(host):

@@ -17,7 +17,9 @@ PLAY = """
         - ansible.builtin.include_role: {name: "{{ role }}", tasks_from: preflight}
         - ansible.builtin.copy: {content: passed, dest: "{{ said_file }}"}
       rescue:
-        - ansible.builtin.copy: {content: "{{ results | map(attribute='msg', default='') | join(' ') }}", dest: "{{ said_file }}"}
+        - ansible.builtin.copy:
+            content: "{{ results | map(attribute='msg', default='') | join(' ') }}"
+            dest: "{{ said_file }}"
           vars: {results: "{{ ansible_failed_result.results | default([ansible_failed_result]) }}"}
 """
 NODES = [{"name": f"db_g{number}", "host": f"host{number}", "address": f"192.0.2.{number}", "port": 16379} for number in (1, 2, 3)]

@@ -149,7 +149,8 @@ DIGITS = "48210937564820193746"
         ),
         (
             False,
-            f"\ufeff# Ask on-call before you change one.\r\nvault_registry_password: {DIGITS}  # of 2026\r\nvault_app_secret_key:\r\n",
+            "\ufeff# Ask on-call before you change one.\r\n"
+            f"vault_registry_password: {DIGITS}  # of 2026\r\nvault_app_secret_key:\r\n",
             {"vault_registry_password": DIGITS},
         ),
         (False, f'{{"vault_registry_password": {DIGITS}, "vault_app_secret_key": null}}', {"vault_registry_password": DIGITS}),

@@ -20,7 +20,8 @@ FOR_ALL = {
     "ansible_python_interpreter": "/nowhere/python3",
 }
 PLAYS = """
-- {hosts: zones, gather_facts: false, become: true, tasks: [{ansible.builtin.ping: {}, delegate_to: localhost, become: false}]}
+- {hosts: zones, gather_facts: false, become: true,
+   tasks: [{ansible.builtin.ping: {}, delegate_to: localhost, become: false}]}
 - {hosts: localhost, gather_facts: false, connection: local, tasks: [{ansible.builtin.ping: {}}]}
 """
 

@@ -158,7 +158,8 @@ SMALL = """
   gather_facts: false
   serial: 1
   tasks:
-    - ansible.builtin.raw: "echo {{ inventory_hostname }} prepares >> {{ inventory_dir }}/done; test {{ inventory_hostname }} != two"
+    - ansible.builtin.raw:
+        "echo {{ inventory_hostname }} prepares >> {{ inventory_dir }}/done; test {{ inventory_hostname }} != two"
 - name: 5 Switch
   hosts: here
   gather_facts: false

@@ -25,7 +25,8 @@ SHORT = """
   tasks:
     - ansible.builtin.debug: {msg: [first finding, "key \\e[2J"]}
     - ansible.builtin.debug: {msg: "{{ item }}"}
-      loop: [from a loop, '{"event": "REPAIR_PROGRESS", "node": "db_g1", "absent": []}', {key: "a, b", now: {value: null}}]
+      loop: [from a loop, '{"event": "REPAIR_PROGRESS", "node": "db_g1", "absent": []}',
+             {key: "a, b", now: {value: null}}]
     - ansible.builtin.assert: {that: true, success_msg: 3 backups restored}
     - ansible.builtin.raw: test -e {{ inventory_dir }}/fixed || ls /no-such-file
       when: broken is defined

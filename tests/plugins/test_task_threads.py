@@ -14,7 +14,9 @@ SAME = """
     - ansible.builtin.command: echo process {{ lookup('ansible.builtin.pipe', 'echo $PPID') }}
       register: started
     - ansible.builtin.debug: {var: started.stdout}
-    - ansible.builtin.copy: {content: "{{ inventory_hostname }}", dest: "{{ place }}/{{ inventory_hostname }}.{{ item }}"}
+    - ansible.builtin.copy:
+        content: "{{ inventory_hostname }}"
+        dest: "{{ place }}/{{ inventory_hostname }}.{{ item }}"
       loop: [1, 2]
     - ansible.builtin.meta: reset_connection
     - {ansible.builtin.command: "true", retries: 1}
@@ -31,7 +33,8 @@ RENDEZVOUS = """
 - hosts: all
   gather_facts: false
   tasks:
-    - ansible.builtin.shell: cd {{ place }}; >{{ inventory_hostname }}; timeout 30 sh -c 'until [ -e one -a -e two ]; do sleep .05; done'
+    - ansible.builtin.shell:
+        cd {{ place }}; >{{ inventory_hostname }}; timeout 30 sh -c 'until [ -e one -a -e two ]; do sleep .05; done'
     - ansible.builtin.shell: "{{ 'kill -KILL $PPID' if inventory_hostname == 'two' else 'sleep 0.2' }}"
     - ansible.builtin.ping:
 """

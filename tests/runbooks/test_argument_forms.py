@@ -68,7 +68,8 @@ def test_hosts_receive_timestamps_in_the_format_that_every_release_parses(tmp_pa
     "runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)]
 )
 def test_the_example_command_in_the_runbooks_header_works(tmp_path, runbook):
-    [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", (ROOT / f"runbooks/{runbook}.yml").read_text())
+    text = (ROOT / f"runbooks/{runbook}.yml").read_text().replace("\\\n#", "")  # join continued lines
+    [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", text)
     # The stub hosts do not accept SSH, so they cannot be fenced, and the stub roles set no facts.
     own = tuple(name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name not in ("accept_unfenced", "drill_zone_target"))
     done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)

@@ -22,7 +22,9 @@ SHOW = """
       vars:
         found: >-
           {%- set found = {} -%}
-          {%- for name in names -%}{%- set _ = found.update({name: lookup('ansible.builtin.vars', name)}) -%}{%- endfor -%}
+          {%- for name in names -%}
+            {%- set _ = found.update({name: lookup('ansible.builtin.vars', name)}) -%}
+          {%- endfor -%}
           {{ found }}
 """
 

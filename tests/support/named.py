@@ -26,7 +26,8 @@ options {{
   listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }}; allow-transfer {{ none; }};
 }};
 zone "example" {{ type primary; file "{place}/zone"; update-policy {{
-  grant mover name cp.kv.example A AAAA CNAME; grant mover name ap.kv.example A AAAA CNAME; grant mover name epoch.kv.example TXT;
+  grant mover name cp.kv.example A AAAA CNAME; grant mover name ap.kv.example A AAAA CNAME;
+  grant mover name epoch.kv.example TXT;
   grant partial name epoch.kv.example TXT; grant partial name cp.kv.example A AAAA CNAME;
   grant faces name cp.kv.example A AAAA CNAME; grant faces name ap.kv.example A AAAA CNAME;
 }}; }};

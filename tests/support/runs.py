@@ -58,7 +58,8 @@ RUNBOOK = """
           when: rescued | default(false) | bool
         - name: Wait for the switch
           ansible.builtin.command:
-            cmd: sh -c 'touch waiting; for i in $(seq "$0"); do sleep 0.1; test ! -e go || exit 0; done' {{ ticks | default(5) }}
+            cmd: sh -c 'touch waiting; for i in $(seq "$0"); do sleep 0.1; test ! -e go || exit 0; done'
+              {{ ticks | default(5) }}
             chdir: "{{ inventory_dir }}"
         - name: Stop it
           ansible.builtin.command: "{{ 'false' if broken | default(false) | bool else 'true' }}"
@@ -72,7 +73,8 @@ RUNBOOK = """
     - name: 6 Verify
       block:
         - ansible.builtin.import_role: {name: evidence, tasks_from: record}
-          vars: {evidence_facts: {serial: 7, redis_password: hunter2}, evidence_fault: {kind: power, at: "2026-11-28T00:00:00Z"}}
+          vars: {evidence_facts: {serial: 7, redis_password: hunter2},
+                 evidence_fault: {kind: power, at: "2026-11-28T00:00:00Z"}}
     - name: 7 Release
       block:
         - name: Start what was stopped

@@ -23,7 +23,8 @@ If every host and the control machine are lost:
  2. On a new control machine, install restic and Holdfast {holdfast}, or a later version.
  3. Save this page as kit.ini; lines that start with # can be left out.
  4. holdfast-deploy fetch-inventory kit.ini {folder}
- 5. In {folder}, enter the new addresses and your SSH key. Keep the hosts' names. If the name servers moved, update the glue records.
+ 5. In {folder}, enter the new addresses and your SSH key. Keep the hosts' names. \
+If the name servers moved, update the glue records.
  6. holdfast-deploy run recover -i {folder} -e 'reason="every host was lost"'"""
 WIDTH = 80
 #: The prefix of a continuation line, used when a long line is wrapped.

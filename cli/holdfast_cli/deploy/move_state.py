@@ -32,7 +32,8 @@ load_pem_private_key(open(sys.argv[1], "rb").read(), sys.stdin.buffer.read())"""
 NEXT = """
 The CA is now {inventory}/pki/ca.pem; point clients on this machine to it. Next:
   1. Copy each operator's public key, including yours, to {inventory}/operators/NAME.pub.
-  2. Run {name} site {options}. It installs those keys, records the hosts' keys, and sends the run records to the monitors.
+  2. Run {name} site {options}.
+     It installs those keys, records the hosts' keys, and sends the run records to the monitors.
   3. Commit and push the inventory. Then you can delete {old}/pki.moved and {old}/tokens/runbooks."""
 
 

@@ -14,7 +14,8 @@ INTRODUCTION = """\
 
 Generated from `roles/*/meta` by `python cli/holdfast_cli/dev/role_variables.py`.
 
-Set a variable anywhere in your inventory, and run `holdfast-deploy site`. Most deployments need only the [main settings](#main-settings).
+Set a variable anywhere in your inventory, and run `holdfast-deploy site`.
+Most deployments need only the [main settings](#main-settings).
 [Other settings](#other-settings) are for tuning, and the playbooks fill in the [derived variables](#derived-variables).
 Roles return their results in [outputs](#outputs).
 
@@ -24,13 +25,15 @@ playbooks, and may change in any release. This page omits its arguments and outp
 DERIVED = """
 ## Derived variables
 
-These are computed from your hosts, the vault and other variables, in `playbooks/group_vars` or the role's `defaults/main.yml`, or passed
+These are computed from your hosts, the vault and other variables, in `playbooks/group_vars`
+or the role's `defaults/main.yml`, or passed
 in for [one run](../runbooks/README.md). Your inventory overrides a computed value. Fixed defaults are in parentheses.
 """
 OUTPUTS = """
 ## Outputs
 
-A play can read these after it has imported the entry point. Do not set them. Names that start with `__` are private to their role.
+A play can read these after it has imported the entry point. Do not set them.
+Names that start with `__` are private to their role.
 
 | variable | role | entry point | meaning |
 | --- | --- | --- | --- |
@@ -42,13 +45,15 @@ MAIN = {
         app_replicas app_workers app_cpus app_memory_limit""",
     "[Clients](api.md)": "app_token_rate_limits app_rate_limits app_max_value_bytes app_tfstate",
     "[Networks](networks.md) and [certificates](certificates.md)": """
-        firewall_admin_networks served_networks zone_round_trip_ms public_domain dns_failover_provider baseline_ntp_servers
+        firewall_admin_networks served_networks zone_round_trip_ms public_domain
+        dns_failover_provider baseline_ntp_servers
         acme_directory_url acme_accepts_terms edge_certificate_file edge_key_file""",
     "[Backups](backup.md)": "backup_wanted backup_repository backup_access backup_aof_minutes backup_server_keep_days",
     "[Failover](regions.md) and [drills](drills.md)": """
         witness_wanted region_rpo_seconds drills_allowed drill_power_off_command evidence_targets""",
     "[Alerts](monitoring.md) and [logs](logs.md)": """
-        monitoring_receivers monitoring_heartbeat_url app_log_level logs_audit_days logs_forward_host verify_accepted""",
+        monitoring_receivers monitoring_heartbeat_url app_log_level logs_audit_days
+        logs_forward_host verify_accepted""",
     "[Shared inventories](deploy.md#warnings-about-ignored-input)": "foreign_names",
 }
 #: Main settings that only playbooks/group_vars defines, so no argument spec describes them.

@@ -14,7 +14,8 @@ from . import edges, hosts
 
 HEALTHY_SECONDS = 300
 STATE_SCRIPT = """for n in $(docker ps --format '{{.Names}}' --filter name=^db_g | sort); do
-    docker exec $n redis-cli --raw role | grep -qx slave && state=replica || state=$(docker exec $n redis-cli hget holdfast:guard state)
+    docker exec $n redis-cli --raw role | grep -qx slave && state=replica ||
+        state=$(docker exec $n redis-cli hget holdfast:guard state)
     echo "$n $state"
 done"""
 

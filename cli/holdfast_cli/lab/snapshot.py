@@ -91,9 +91,11 @@ class Snapshot:
         The container needs SYS_ADMIN for the trusted.* attributes of overlay layers.
         """
         report.command(
-            ["docker", "run", "--rm", "--network=none", "--cap-add=SYS_ADMIN", "--security-opt=label=disable", f"--volumes-from={host}",
+            ["docker", "run", "--rm", "--network=none", "--cap-add=SYS_ADMIN", "--security-opt=label=disable",
+             f"--volumes-from={host}",
              f"--volume={self.directory}:/snapshot", "--entrypoint=tar", self.image(host),
-             "--numeric-owner", "--xattrs", "--xattrs-include=*", f"--file=/snapshot/{host}.tar", "-C", "/var/lib/docker", *arguments],
+             "--numeric-owner", "--xattrs", "--xattrs-include=*", f"--file=/snapshot/{host}.tar",
+             "-C", "/var/lib/docker", *arguments],
             cause=f"the images and containers of {host} could not be copied",
             fix=f"check the free disk space, remove {paths.shown(self.directory)}, then run the same command again",
         )  # fmt: skip

@@ -10,8 +10,8 @@ from typing import NoReturn
 
 from .transport import DEFAULT_TIMEOUT_SECONDS
 
-EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file; 3 refused by the service;
-4 unavailable; 5 a write's outcome is unknown; 6 an import skipped keys"""
+EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file;
+3 refused by the service; 4 unavailable; 5 a write's outcome is unknown; 6 an import skipped keys"""
 LOCK_EXIT_CODES = """The command gets the fencing token in HOLDFAST_FENCING_TOKEN. exit codes: the command's own;
 75 busy; 69 unavailable; 79 the lock was lost; 126 or 127 cannot run the command; 2 invalid arguments; 3 refused"""
 MAX_WORKERS = 256

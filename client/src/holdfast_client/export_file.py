@@ -25,8 +25,14 @@ CONSUL_FIELDS = {"key", "flags", "value"}
 #: unknown fields, and import the Base64 values as text.
 BASE64_SOURCES = {
     "flags": "If this is from Consul, its values are Base64. Convert it with: jq '.[] | {key, value_base64: .value}'",
-    "LockIndex": """Consul's values are Base64. Convert the file with: jq '.[] | {key: .Key, value_base64: (.Value // "")}'""",
-    "kvs": """etcd's keys and values are Base64. Convert them with: jq '.kvs[] | {key: (.key | @base64d), value_base64: (.value // "")}'""",
+    "LockIndex": (
+        "Consul's values are Base64. Convert the file with: "
+        """jq '.[] | {key: .Key, value_base64: (.Value // "")}'"""
+    ),
+    "kvs": (
+        "etcd's keys and values are Base64. Convert them with: "
+        """jq '.kvs[] | {key: (.key | @base64d), value_base64: (.value // "")}'"""
+    ),
     "mod_revision": 'etcd\'s keys and values are Base64. Decode each "key", and rename "value" to "value_base64"',
 }
 MAX_KEY_BYTES, MAX_TTL_SECONDS = 512, 315_360_000

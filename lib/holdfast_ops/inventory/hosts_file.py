@@ -13,7 +13,8 @@ YAML_KEYWORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 TOKEN_LIMIT = "app_token_rate_limits: 60000 per minute  # for each token without a limit of its own"  # noqa: S105
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
-    "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
+    "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}'
+    '  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
 }
 
 
@@ -63,7 +64,8 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
         "      children: {zones: {}, operations: {}}",
         f"      vars: {{ansible_user: {_yaml(answers.user)}{key}{jump}}}",
         "  vars:",
-        f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
+        f"    main_region: {_yaml(regions[0])}"
+        "  # one node per host, active at first; do not change it after a failover",
         f"    {state_variable(state)}  # logs, tokens to hand out",
         f"    {team.command_setting(playbook_command)}",
         f"    public_domain: {_yaml(answers.domain)}",
@@ -74,7 +76,8 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
     ]
     if answers.round_trip_ms:
         lines.append(
-            f"    zone_round_trip_ms: {answers.round_trip_ms}  # the slowest between two sites; sets timeouts and the latency alert"
+            f"    zone_round_trip_ms: {answers.round_trip_ms}"
+            "  # the slowest between two sites; sets timeouts and the latency alert"
         )
     if answers.backups:
         lines.append(f"    backup_access: {ACCESS[answers.backups.partition(':')[0]]}")

@@ -11,7 +11,8 @@ from . import inventory
 TOKEN_LIST = paths.SECRETS / "api_tokens.json"
 ROTATED = ("secret_key", "redis_service_password", "redis_operator_password", "redis_replica_password")
 SETTINGS = """\
-# This lab keeps the settings that it was created with. To get today's defaults, delete this file and host_vars, and run bin/lab.
+# This lab keeps the settings that it was created with.
+# To get today's defaults, delete this file and host_vars, and run bin/lab.
 backup_wanted: "{{ (production_state_dir ~ '/backups') is exists }}"
 app_log_level: INFO
 app_token_rate_limits: ""

@@ -23,7 +23,8 @@ GOOD_VERSION = "LABEL io.holdfast.test=better"
 FAILS_TO_START = 'ENTRYPOINT ["sh", "-c", "echo this version does not start; exit 1"]'
 FAILS_READS = r"""USER root
 RUN file=$(find /opt/holdfast -path '*/holdfast/cp/service.py') \
- && sed -i 's/^    def read(self, key: str.*) -> CpAnswer:$/&\n        if hash(key) % 3 == 0: raise RuntimeError/' $file \
+ && sed -i 's/^    def read(self, key: str.*) -> CpAnswer:$/&\n        if hash(key) % 3 == 0: raise RuntimeError/' \
+    $file \
  && grep -q RuntimeError $file
 USER 10001:10001"""
 

@@ -58,7 +58,8 @@
     __app_agent_settings:
       FAILOVER_DETECTION_SEC: "{{ app_failover_detection_seconds | int | string }}"
       FAILOVER_RPO_SEC: "{{ app_failover_rpo_seconds | int | string }}"
-    __app_settings: "{{ lookup('ansible.builtin.template', 'app.yaml.j2') | regex_search('(?s)(?<=&settings\n).*?(?=\nservices:)') }}"
+    __app_settings: "{{ lookup('ansible.builtin.template', 'app.yaml.j2')
+      | regex_search('(?s)(?<=&settings\n).*?(?=\nservices:)') }}"
   register: __app_refused
   changed_when: false
   check_mode: false

@@ -44,7 +44,9 @@ __backup_access_kinds:
   sftp:
     - {name: ssh_config, content: "{{ lookup('ansible.builtin.template', 'ssh_config.j2') }}"}
     - {name: ssh_key, content: "{{ backup_access.ssh_key | default('') | trim ~ '\n' }}"}
-    - {name: known_hosts, content: "{{ backup_access.host_keys | default([]) | map('regex_replace', '^', 'repository ') | join('\n') ~ '\n' }}"}
+    - name: known_hosts
+      content: "{{ backup_access.host_keys | default([]) | map('regex_replace', '^', 'repository ')
+        | join('\n') ~ '\n' }}"
 
 __backup_unchecked:
   s3: >-

@@ -12,7 +12,8 @@
           kill -USR1 "$pid" 2>/dev/null || true
           for _ in $(seq 400); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
           if kill -0 "$pid" 2>/dev/null; then
-            echo "The probe did not stop within 40 s, so its log is incomplete. Run kill -KILL $pid, then repeat the drill." >&2
+            echo "The probe did not stop within 40 s, so its log is incomplete." \
+              "Run kill -KILL $pid, then repeat the drill." >&2
             exit 1
           fi
           rm {{ (drill_directory ~ '/probe.pid') | quote }}

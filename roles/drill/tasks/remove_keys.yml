@@ -12,7 +12,8 @@
           shopt -s nullglob
           run={{ drill_directory | quote }}
           # The probe of an aborted drill may still be writing. It locks its log until it ends.
-          if [ -e "$run/probe.pid" ] && [ -e "$run/probe.jsonl" ] && ! flock --shared --nonblock "$run/probe.jsonl" true; then
+          if [ -e "$run/probe.pid" ] && [ -e "$run/probe.jsonl" ] &&
+            ! flock --shared --nonblock "$run/probe.jsonl" true; then
             kill "$(cat "$run/probe.pid")" && flock --shared --timeout 10 "$run/probe.jsonl" true && rm "$run/probe.pid"
           fi
           paths=()

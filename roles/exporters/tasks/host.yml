@@ -3,7 +3,8 @@
   ansible.builtin.shell:
     cmd: |
       dpkg-query --show --showformat='${db:Status-Status}\n' prometheus-node-exporter || exit 0
-      find /etc/default/prometheus-node-exporter /etc/holdfast/exporters/web.yml -newermt "$(systemctl show -P StateChangeTimestamp prometheus-node-exporter)"
+      find /etc/default/prometheus-node-exporter /etc/holdfast/exporters/web.yml \
+        -newermt "$(systemctl show -P StateChangeTimestamp prometheus-node-exporter)"
   register: __exporters_found
   changed_when: false
   failed_when: __exporters_found.rc not in [0, 1]  # 1: its settings are not written yet

@@ -3,7 +3,11 @@
   ansible.builtin.shell:
     cmd: |
       umask 077
-      { echo 'table inet holdfast'; echo 'delete table inet holdfast'; nft list table inet holdfast 2>/dev/null || true; } > /etc/holdfast/firewall/previous.nft
+      {
+        echo 'table inet holdfast'
+        echo 'delete table inet holdfast'
+        nft list table inet holdfast 2>/dev/null || true
+      } > /etc/holdfast/firewall/previous.nft
       nft --check --file /etc/holdfast/firewall/previous.nft
     executable: /bin/sh
   changed_when: true

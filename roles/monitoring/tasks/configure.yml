@@ -32,7 +32,8 @@
           set -e
           umask 077; file=/etc/holdfast/monitoring/users; touch "$file"
           while IFS= read -r name && IFS= read -r password; do
-            htpasswd -v -i "$file" "$name" <<< "$password" 2> /dev/null || { htpasswd -B -i "$file" "$name" <<< "$password" && echo made; }
+            htpasswd -v -i "$file" "$name" <<< "$password" 2> /dev/null ||
+              { htpasswd -B -i "$file" "$name" <<< "$password" && echo made; }
             grep "^$name:" "$file"
           done
         executable: /bin/bash

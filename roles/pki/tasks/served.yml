@@ -12,11 +12,13 @@
   ansible.builtin.command:
     cmd: bash -euo pipefail
     stdin: |
-      # Ignore the exit code: a node that requires a client certificate closes the connection, which races with s_client.
+      # Ignore the exit code: a node that requires a client certificate closes the connection,
+      # which races with s_client.
       look() { openssl s_client -connect {{ item.address }}:{{ item.port }} -servername {{ inventory_hostname }} < /dev/null 2> /dev/null || true; }
       shown=$(look | openssl x509)
       signed='{{ __pki_installed.results[__pki_index].content | b64decode | trim }}'
-      test "$(openssl x509 -noout -fingerprint -sha256 <<< "$shown")" = "$(openssl x509 -noout -fingerprint -sha256 <<< "$signed")"
+      test "$(openssl x509 -noout -fingerprint -sha256 <<< "$shown")" \
+        = "$(openssl x509 -noout -fingerprint -sha256 <<< "$signed")"
       openssl verify -CAfile <(openssl x509 <<< '{{ lookup("given_pem", pki_ca_file) }}') <<< "$shown"
       openssl x509 -noout -serial <<< "$shown"
   loop: "{{ pki_endpoints }}"

@@ -1,6 +1,7 @@
 - name: Write the recovery record
   ansible.builtin.copy:
-    content: "{{ recovery_plan | combine({'activated': recovery_plan.activated or recovery_activated | bool}) | to_json }}\n"
+    content: |
+      {{ recovery_plan | combine({'activated': recovery_plan.activated or recovery_activated | bool}) | to_json }}
     dest: "{{ __recovery_record_file }}"
     owner: root
     group: root

@@ -19,7 +19,8 @@
       {{ __rotation_wrong[0].item[0] }} should answer WRONGPASS to the old password of user {{ __rotation_wrong[0].item[1].name }} and OK to the new one.
       It replied: {{ (__rotation_wrong[0].stdout ~ ' ' ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
   vars:
-    __rotation_wrong: "{{ __rotation_passwords.results | rejectattr('stdout', 'match', '(?s)WRONGPASS .*\nOK\\s*$') | list }}"
+    __rotation_wrong: "{{ __rotation_passwords.results
+      | rejectattr('stdout', 'match', '(?s)WRONGPASS .*\nOK\\s*$') | list }}"
   when: __rotation_wrong | length > 0
 
 - name: Verify that the edges reject the old tokens and accept the new ones

@@ -7,8 +7,9 @@ __versions_lines: >-
      | rollout_summary(versions_source, versions_target, versions_known) }}
 
 # versions.lock.yml has the form of an inventory without hosts, so that older releases ignore it.
-__versions_header: |
-  # Version history with rollbacks, newest first. Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
+__versions_header: >
+  # Version history with rollbacks, newest first.
+  Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
 __versions_text: >-
   {{ __versions_header ~ {'versions': {'vars': __versions_format | combine({'known': __versions_now})}} | to_nice_yaml(indent=2, sort_keys=false) }}
 # Omit data_format when it is 1, so that an upgrade does not change versions.lock.yml.

@@ -27,7 +27,8 @@ NAMES = [f"cp.{DOMAIN}", f"ap.{DOMAIN}"]
 #: BIND's configuration as the CA's resolver, with a local root zone. It knows only the second name server, so every challenge must follow
 #: the delegation to the first.
 RESOLVER = """
-options {{ directory "{place}"; pid-file none; session-keyfile none; listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }};
+options {{ directory "{place}"; pid-file none; session-keyfile none;
+  listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }};
   port {port}; dnssec-validation no; max-cache-ttl 0; max-ncache-ttl 0; }};
 controls {{ }};
 zone "." {{ type primary; file "root.zone"; }};

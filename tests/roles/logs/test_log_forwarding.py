@@ -23,7 +23,8 @@ if $hostname == "a1" and $app-name == "holdfast" then action(type="omfile" file=
 """
 SYSLOG_NG = r"""@version: current
 log {{
-    source {{ {source}(ip(127.0.0.1) port({port}) transport(tls) log-msg-size({limit}) use-dns(no) flags(store-raw-message)
+    source {{ {source}(ip(127.0.0.1) port({port}) transport(tls) log-msg-size({limit})
+        use-dns(no) flags(store-raw-message)
         tls(key-file("{tls}/tls.key") cert-file("{tls}/tls.crt") peer-verify(optional-untrusted))); }};
     rewrite {{ subst('^[^{{]*|\n', '', value(RAWMSG) flags(global)); }};
     destination {{ file("{place}/received" template("$RAWMSG\n")); }};

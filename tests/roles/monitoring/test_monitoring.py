@@ -34,7 +34,8 @@ def test_every_host_container_and_node_is_scraped(files):
     written = [yaml.safe_load((files / name).read_text())["scrape_configs"] for name in ("scrape.yml", "prometheus.yml")]
     jobs = {job["static_configs"][0]["labels"].get("job", job["job_name"]): job["static_configs"] for jobs in written for job in jobs}
     assert {name: len(targets) for name, targets in jobs.items()} == {
-        "host": 5, "service": 4 * 5 + 2, "edge": 4, "redis": 6, "edge_probe": 8, "tls": 2, "dns": 2, "prometheus": 2, "alertmanager": 2,
+        "host": 5, "service": 4 * 5 + 2, "edge": 4, "redis": 6, "edge_probe": 8,
+        "tls": 2, "dns": 2, "prometheus": 2, "alertmanager": 2,
     }  # fmt: skip
     assert all(target["labels"]["instance"] for targets in jobs.values() for target in targets)
     assert {target["labels"]["part_of"] for targets in jobs.values() for target in targets} == {"holdfast"}

@@ -16,7 +16,8 @@ PLAY = """
         - ansible.builtin.include_role: {name: witness, tasks_from: preflight}
       rescue:
         - ansible.builtin.debug:
-            msg: "REFUSED {{ inventory_hostname }}: {{ ansible_failed_result.results | selectattr('failed') | join(attribute='msg') }}"
+            msg: "REFUSED {{ inventory_hostname }}:
+              {{ ansible_failed_result.results | selectattr('failed') | join(attribute='msg') }}"
 """
 EAST, WEST = ({"nodes": [{"host": host} for host in hosts]} for hosts in (["a1", "b1"], ["d1"]))
 COMMON = {"witness_here": True, "public_domain": "kv.example.net", "regions": {"east": EAST, "west": WEST}}

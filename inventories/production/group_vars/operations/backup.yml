@@ -11,4 +11,6 @@ backup_server_check_parts: 7
 backup_server_drill_max_age_minutes: 30
 
 # For s3: and sftp: only. This host's credentials, which may prune old snapshots. Same format as in zones/backup.yml, but use different secrets.
-# backup_access: {s3_key_id: "{{ vault_backup_prune_s3_key_id }}", s3_secret_key: "{{ vault_backup_prune_s3_secret_key }}"}
+# backup_access:
+#   s3_key_id: "{{ vault_backup_prune_s3_key_id }}"
+#   s3_secret_key: "{{ vault_backup_prune_s3_secret_key }}"
