@@ -1,7 +1,8 @@
 """Runs the commands in bin/ in a Debian 13 container, unless this machine runs Debian 12 or 13.
 
-The container supplies programs, not isolation. It shares the machine's Docker Engine, network and processes, and has the checkout at the
-same path, so addresses and paths mean the same on both sides. Only `.venv` differs: a volume covers the machine's.
+The container supplies programs, not isolation. It shares the machine's Docker Engine, network and processes, and has
+the checkout at the same path, so addresses and paths mean the same on both sides. Only `.venv` differs: a volume covers
+the machine's.
 
 The launchers import this before holdfast_cli, which rejects old Pythons. Keep it working on Python 3.8.
 """
@@ -26,11 +27,15 @@ OS_RELEASE = Path("/etc/os-release")
 NAME = "holdfast-control"
 #: The environment variable that holds the control container's image name. It is set only inside the container.
 IMAGE_VARIABLE = "HOLDFAST_CONTROL_IMAGE"
-#: Docker options that replace --privileged, which fails on virtual machines that lack CAP_SYS_RESOURCE. label=disable is for SELinux.
+#: Docker options that replace --privileged, which fails on virtual machines that lack CAP_SYS_RESOURCE. label=disable
+#: is for SELinux.
 UNCONFINED = (
     "--cap-add=ALL",
     "--cap-drop=SYS_RESOURCE",
-    *(f"--security-opt={option}" for option in ("seccomp=unconfined", "apparmor=unconfined", "systempaths=unconfined", "label=disable")),
+    *(
+        f"--security-opt={option}"
+        for option in ("seccomp=unconfined", "apparmor=unconfined", "systempaths=unconfined", "label=disable")
+    ),
 )
 #: Where administrators add private CAs on Debian and Ubuntu, Fedora, Arch and SUSE.
 CA_DIRECTORIES = (
@@ -42,8 +47,9 @@ CA_DIRECTORIES = (
 PROXY = re.compile(r"(https?|no)_proxy", re.I)
 #: The environment variables passed to the container. Others may refer to files or programs that it lacks.
 FORWARDED = re.compile(
-    r"HOLDFAST_(?!CONTROL|PYTHON)\w+|PIP_(INDEX_URL|EXTRA_INDEX_URL|TRUSTED_HOST|DEFAULT_TIMEOUT)|ANSIBLE_STRATEGY"
-    r"|CI|TERM|NO_COLOR|SUDO_USER|PYTEST_ADDOPTS|SIMULATION_SEEDS|PROBE_REQUESTS|CLIENT_KEYS|AUTO_DRILLS|TFSTATE_PROGRAM"
+    r"HOLDFAST_(?!CONTROL|PYTHON)\w+|PIP_(INDEX_URL|EXTRA_INDEX_URL|TRUSTED_HOST|DEFAULT_TIMEOUT)|ANSIBLE_STRATEGY|"
+    r"CI|TERM|NO_COLOR|SUDO_USER|PYTEST_ADDOPTS|SIMULATION_SEEDS|PROBE_REQUESTS|CLIENT_KEYS|AUTO_DRILLS|"
+    r"TFSTATE_PROGRAM"
 )
 API_ONLY = "bin/quickstart runs the API alone"
 
@@ -55,7 +61,10 @@ def debian_release() -> str:
 
 
 def enter_if_needed(program: str) -> None:
-    """If bin/`program` needs the control container, replace this process with one that runs it there. Otherwise return."""
+    """If bin/`program` needs the control container, replace this process with one that runs it there.
+
+    Otherwise return.
+    """
     if needed(program, sys.argv[1:]):
         enter(["python3", f"{ROOT}/bin/{program}", *sys.argv[1:]])
 
@@ -66,7 +75,9 @@ def needed(program: str, arguments: list[str]) -> bool:
         _fail(f"HOLDFAST_CONTROL is {choice!r}", "set it to container or native, or unset it")
     if not (ROOT / "pyproject.toml").exists():  # installed with pip, and tied to the machine's Python
         return False
-    if (program == "test" and "--no-install" in arguments) or (program == "holdfast-deploy" and not _targets_lab(arguments)):
+    if (program == "test" and "--no-install" in arguments) or (
+        program == "holdfast-deploy" and not _targets_lab(arguments)
+    ):
         return False
     if {"-h", "--help", "help", "--version", "--list"} & set(arguments[:2]) and sys.version_info[1] >= 11:
         return False
@@ -78,9 +89,16 @@ def needed(program: str, arguments: list[str]) -> bool:
 
 
 def _targets_lab(arguments: list[str]) -> bool:
-    """Whether the command uses only the lab's inventory. Any other needs the operator's keys and files, which the container lacks."""
+    """Whether the command uses only the lab's inventory.
+
+    Any other needs the operator's keys and files, which the container lacks.
+    """
     lab = (ROOT / ".lab/deployment", ROOT / "inventories/lab")
-    if not arguments or arguments[0] in ("init", "fetch-inventory", "lab", "vault-password", "where") or not os.path.exists(lab[0]):
+    if (
+        not arguments
+        or arguments[0] in ("init", "fetch-inventory", "lab", "vault-password", "where")
+        or not os.path.exists(lab[0])
+    ):
         return False
     named = re.findall(r"\0(?:--inv[\w-]*|-[a-zA-Z]*?i)[=\0]?([^\0]*)", "\0".join(arguments))
     inventories = [Path(name).resolve() for name in named or [os.environ.get("ANSIBLE_INVENTORY", lab[0])]]
@@ -107,7 +125,9 @@ def enter(command: list[str]) -> NoReturn:
 
 
 def daemon_prefix() -> list[str]:
-    """The command prefix that starts a daemon in a long-lived container, because a command's own container exits with it."""
+    """The command prefix that starts a daemon in a long-lived container, because a command's own container exits with
+    it.
+    """
     if not (image := os.environ.get(IMAGE_VARIABLE)):
         return []
     name = f"{NAME}-daemons"
@@ -124,7 +144,15 @@ def stop_daemons() -> None:
 def _shared_options() -> list[str]:
     """Options for every control container. They share one /run, which a reboot empties."""
     tun = ["--device=/dev/net/tun"] if os.path.exists("/dev/net/tun") else []
-    return ["--rm", "--log-driver=none", "--network=host", "--pid=host", f"--volume=/run/{NAME}:/run", *tun, *UNCONFINED]
+    return [
+        "--rm",
+        "--log-driver=none",
+        "--network=host",
+        "--pid=host",
+        f"--volume=/run/{NAME}:/run",
+        *tun,
+        *UNCONFINED,
+    ]
 
 
 def _terminal_options() -> list[str]:
@@ -157,22 +185,33 @@ def _engine_socket() -> str:
     if os.uname().sysname != "Linux":
         _fail("the lab and the full tests need Linux", f"use a Linux virtual machine; {API_ONLY}")
     if not shutil.which("docker"):
-        _fail("the control container needs Docker, which is not installed", "install Docker Engine, then run the same command again")
+        _fail(
+            "the control container needs Docker, which is not installed",
+            "install Docker Engine, then run the same command again",
+        )
     fix = f"use this machine's own Docker Engine: unset DOCKER_HOST, and run docker context use default; {API_ONLY}"
-    endpoint = os.environ.get("DOCKER_HOST") or _docker("context", "inspect", "--format={{.Endpoints.docker.Host}}", fix=fix)
+    endpoint = os.environ.get("DOCKER_HOST") or _docker(
+        "context", "inspect", "--format={{.Endpoints.docker.Host}}", fix=fix
+    )
     if not endpoint.startswith("unix://"):
         _fail(f"the Docker Engine at {endpoint} is not on a local socket", fix)
     _docker("version")  # check that the engine responds: on older clients, `docker info` succeeds without one
     info = json.loads(_docker("info", "--format={{json .}}"))
-    if kind := re.search("Docker Desktop|rootless|userns", f"{info.get('OperatingSystem')} {info.get('SecurityOptions')}"):
+    if kind := re.search(
+        "Docker Desktop|rootless|userns", f"{info.get('OperatingSystem')} {info.get('SecurityOptions')}"
+    ):
         _fail(f"the lab's hosts cannot run on this kind of engine ({kind[0]})", fix)
     return endpoint.partition("://")[2]
 
 
 def _image() -> str:
     """Build the image unless it exists. Its tag is the hash of the Dockerfile and the machine's private CAs."""
-    files = sorted(path for top in CA_DIRECTORIES for path in Path(top).rglob("*") if path.is_file() and os.access(path, os.R_OK))
-    certificates = re.findall(rb"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", b"".join(map(Path.read_bytes, files)))
+    files = sorted(
+        path for top in CA_DIRECTORIES for path in Path(top).rglob("*") if path.is_file() and os.access(path, os.R_OK)
+    )
+    certificates = re.findall(
+        rb"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", b"".join(map(Path.read_bytes, files))
+    )
     image = f"{NAME}:{_digest(b''.join([DOCKERFILE.read_bytes(), *certificates]))}"
     if not _docker("images", "--quiet", image):
         print(f"Building {image}, the Debian 13 control container. This takes a few minutes, once.", file=sys.stderr)
@@ -192,10 +231,14 @@ def _digest(content: bytes) -> str:
 
 
 def _docker(*arguments: str, fix: str = "check that Docker is running, then run the same command again") -> str:
-    done = subprocess.run(["docker", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
+    done = subprocess.run(
+        ["docker", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace"
+    )
     if done.returncode != 0:
         if "permission denied" in done.stderr.lower() and os.geteuid() != 0:
-            fix = shlex.join(["sudo", *(["HOLDFAST_CONTROL=container"] if os.environ.get("HOLDFAST_CONTROL") else []), *sys.argv])
+            fix = shlex.join(
+                ["sudo", *(["HOLDFAST_CONTROL=container"] if os.environ.get("HOLDFAST_CONTROL") else []), *sys.argv]
+            )
         lines = (done.stdout.splitlines()[-8:] if arguments[0] == "build" else []) + done.stderr.splitlines()[-30:]
         _fail(f"docker {arguments[0]} failed: " + "\n       ".join(lines), fix)
     return done.stdout.strip()

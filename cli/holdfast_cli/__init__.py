@@ -1,4 +1,6 @@
-"""The command line. `bin/lab` and `bin/test` start before anything is installed, so they import only the standard library.
+"""The command line.
+
+`bin/lab` and `bin/test` start before anything is installed, so they import only the standard library.
 
 Every launcher imports this module first, and it exits on an unsupported Python. Keep its syntax valid for old versions.
 """
@@ -23,6 +25,8 @@ def unsupported_python(program: str, version: tuple[int, ...]) -> str:
 
 _problem = unsupported_python(sys.executable, sys.version_info[:2])
 if _problem:
-    sys.exit(f"{_problem}. Install a supported version and start the command with it, for example: python3.13 {sys.argv[0]}")
+    sys.exit(
+        f"{_problem}. Install a supported version and start the command with it, for example: python3.13 {sys.argv[0]}"
+    )
 
 runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")

@@ -18,13 +18,20 @@ from .progress import Report, Step
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")
 RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)")
 
-#: A nonexistent directory, so that Ansible uses the collections in our virtual environment instead of the user's older ones.
+#: A nonexistent directory, so that Ansible uses the collections in our virtual environment instead of the user's older
+#: ones.
 COLLECTIONS = {"ANSIBLE_COLLECTIONS_PATH": f"{paths.ROOT}/collections"}
 
 
 def playbook_environment() -> dict[str, str]:
-    """The environment for Ansible: our own version first on PATH, no color, and of the user's ANSIBLE_* variables only the strategy."""
-    kept = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_") or name == "ANSIBLE_STRATEGY"}
+    """The environment for Ansible: our own version first on PATH, no color, and of the user's ANSIBLE_* variables only
+    the strategy.
+    """
+    kept = {
+        name: value
+        for name, value in os.environ.items()
+        if not name.startswith("ANSIBLE_") or name == "ANSIBLE_STRATEGY"
+    }
     kept.pop("PYTHONDONTWRITEBYTECODE", None)  # .venv is not precompiled, so every process would recompile Ansible
     return {**kept, "PATH": f"{paths.VENV}/bin:{os.environ['PATH']}", "ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1"}
 

@@ -132,7 +132,10 @@ class Report:
 
 
 class Step:
-    """A running step. Its line is refreshed every second on a terminal, and printed one last time when the step finishes."""
+    """A running step.
+
+    Its line is refreshed every second on a terminal, and printed one last time when the step finishes.
+    """
 
     def __init__(self, report: Report, head: str) -> None:
         self.report, self.head, self.note = report, head, "ok"

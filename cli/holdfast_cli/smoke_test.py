@@ -25,7 +25,8 @@ CLOSED = {"standby", "fenced", "unconfirmed", "two_regions", "no_lease", "no ans
 class Edge:
     """A zone's edge.
 
-    `name` is its host name. Sending it as the TLS server name makes the edge present its certificate from the private CA.
+    `name` is its host name. Sending it as the TLS server name makes the edge present its certificate from the private
+    CA.
     """
 
     zone: str
@@ -81,7 +82,9 @@ def ask(
         connection.close()
 
 
-def retry_until(deadline: float, edge: Edge, mode: str, method: str, path: str, want: str | None = None, **options: Any) -> None:
+def retry_until(
+    deadline: float, edge: Edge, mode: str, method: str, path: str, want: str | None = None, **options: Any
+) -> None:
     """Retry until the response is 200 and has the value `want`, if given. Raises Problem after the deadline."""
     last_result: object = "no response"
     while True:
@@ -109,7 +112,16 @@ def write_and_read(zones: Sequence[Edge], key: str, client: Client) -> str:
             path = f"/write/{urllib.parse.quote(key, safe='')}"
             retry_until(deadline, writer, mode, "POST", path, body=value, client=client)
             for reader in zones:
-                retry_until(deadline, reader, mode, "GET", path.replace("/write/", "/read/"), want=value, role="read", client=client)
+                retry_until(
+                    deadline,
+                    reader,
+                    mode,
+                    "GET",
+                    path.replace("/write/", "/read/"),
+                    want=value,
+                    role="read",
+                    client=client,
+                )
                 count += 1
     return f"{count} reads ok"
 
@@ -120,7 +132,10 @@ def any_reachable(edges: Sequence[Edge]) -> bool:
 
 
 def reachable(edge: Edge) -> bool:
-    """Whether packets reach the edge's host. Behind a firewall or in a private network, no response does not mean that it is down."""
+    """Whether packets reach the edge's host.
+
+    Behind a firewall or in a private network, no response does not mean that it is down.
+    """
     try:
         socket.create_connection((edge.address, edge.ports["cp"]), timeout=3).close()
     except ConnectionRefusedError:
@@ -137,4 +152,8 @@ def health(edge: Edge, mode: str, client: Client) -> str:
     except OSError:
         return "no answer"
     error = response.get("error")
-    return "ready" if status == 200 else str(response.get("reason") or (error.get("code", status) if isinstance(error, dict) else status))
+    return (
+        "ready"
+        if status == 200
+        else str(response.get("reason") or (error.get("code", status) if isinstance(error, dict) else status))
+    )

@@ -11,8 +11,8 @@ from holdfast.evidence.record_json import RunRecord
 
 SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High availability")
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
-#: Checklist item ID -> displayed title. The IDs are the original titles and must not change: inventories (verify_accepted) and readers of
-#: the JSON report rely on them.
+#: Checklist item ID -> displayed title. The IDs are the original titles and must not change: inventories
+#: (verify_accepted) and readers of the JSON report rely on them.
 TITLES = {
     "No Redis user without a password": "Every Redis user has a password",
     "Secrets are files of one user, shown nowhere": "Secret files are private and not exposed by docker inspect",
@@ -45,14 +45,20 @@ TITLES = {
 
 
 def verdicts(
-    reports: list[dict[str, Any]], accepted: dict[str, str], *more: dict[str, Any], strict: bool = True, pending: Sequence[str] = ()
+    reports: list[dict[str, Any]],
+    accepted: dict[str, str],
+    *more: dict[str, Any],
+    strict: bool = True,
+    pending: Sequence[str] = (),
 ) -> list[dict[str, Any]]:
-    """Merges `reports` ({host, items: [{section, item, passed, evidence}]}). An item passes if it passes on every host that has it.
+    """Merges `reports` ({host, items: [{section, item, passed, evidence}]}).
+
+    An item passes if it passes on every host that has it.
 
     `accepted`: item ID or title -> why this inventory waives it. A waived item is still checked; an unknown name fails.
 
-    An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`, it only warns.
-    An item marked `warning` never fails.
+    An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`,
+    it only warns. An item marked `warning` never fails.
     """
     ids = {title: item for item, title in TITLES.items()}
     accepted = {ids.get(name, name): reason for name, reason in accepted.items()}
@@ -70,12 +76,15 @@ def verdicts(
                 "section": section,
                 "item": item,
                 "verdict": "PASS" if not failed else "ACCEPTED" if item in accepted else "WARN" if warns else "FAIL",
-                "evidence": _evidence(failed or entries) | ({"accepted": accepted[item]} if failed and item in accepted else {}),
+                "evidence": _evidence(failed or entries)
+                | ({"accepted": accepted[item]} if failed and item in accepted else {}),
             }
         )
     if unknown := sorted(set(accepted) - {row["item"] for row in rows}):
         evidence = {"inventory": f"verify_accepted names unknown items: {', '.join(unknown)}"}
-        rows.append({"section": "Configuration", "item": "Accepted items are items", "verdict": "FAIL", "evidence": evidence})
+        rows.append(
+            {"section": "Configuration", "item": "Accepted items are items", "verdict": "FAIL", "evidence": evidence}
+        )
     titled = [row | {"title": TITLES.get(str(row["item"]), row["item"])} for row in rows]
     return sorted(titled, key=lambda row: SECTIONS.index(row["section"]))
 
@@ -102,7 +111,9 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
         lines += [f"        {', '.join(hosts)}: {evidence}"[: width * 3] for evidence, hosts in shown]
         if len(shown) < len(hosts_by_evidence):
             lines.append(f"        and {len(hosts_by_evidence) - len(shown)} more")
-    count = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "WARN", "FAIL")}
+    count = {
+        verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "WARN", "FAIL")
+    }
     accepted = f"{count['ACCEPTED']} accepted, " if count["ACCEPTED"] else ""
     warned = f"{count['WARN']} with warnings, " if count["WARN"] else ""
     return [*lines, "", f"{count['PASS']} passed, {accepted}{warned}{count['FAIL']} failed"]
@@ -110,7 +121,12 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
 
 def host_look(variables: dict[str, Any]) -> dict[str, Any]:
     """A host's report for `verdicts`. An unreachable host gets a single failed item."""
-    unreached = {"section": "High availability", "item": "Every host answers", "passed": False, "evidence": "unreachable"}
+    unreached = {
+        "section": "High availability",
+        "item": "Every host answers",
+        "passed": False,
+        "evidence": "unreachable",
+    }
     return {"host": variables["inventory_hostname"], "items": variables.get("__verify_items", [unreached])}
 
 
@@ -119,7 +135,9 @@ def image_item(result: dict[str, Any]) -> dict[str, Any]:
     name, lines = result["item"]["key"], result.get("stdout_lines") or []
     pending = [line.split("\t")[1] for line in lines if line.startswith("pending\t")]
     packages = sum(line.startswith("deb\t") for line in lines)
-    evidence = f"{name}: {packages} packages, " + (f"updates pending for {', '.join(pending)}" if pending else "no security update pending")
+    evidence = f"{name}: {packages} packages, " + (
+        f"updates pending for {', '.join(pending)}" if pending else "no security update pending"
+    )
     if result["rc"] != 0:
         evidence = f"{name}: could not be checked: {result['stderr'][-200:]}"
     return {
@@ -137,11 +155,21 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
     """
 
     def item(title: str, problem: str, evidence: str) -> dict[str, Any]:
-        return {"section": "Data persistence", "item": title, "passed": not problem, "pending": True, "evidence": problem or evidence}
+        return {
+            "section": "Data persistence",
+            "item": title,
+            "passed": not problem,
+            "pending": True,
+            "evidence": problem or evidence,
+        }
 
     if not backups:
         return []
-    site = item("Backups survive the loss of a region", backups["risk"] if backups["lost"] else "", backups["risk"] or backups["server"])
+    site = item(
+        "Backups survive the loss of a region",
+        backups["risk"] if backups["lost"] else "",
+        backups["risk"] or backups["server"],
+    )
     if "obstacle" in backups:
         problem = "{cause}: {fix}".format(**backups["obstacle"])
     elif "digest" not in backups:
@@ -178,7 +206,9 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     runbook = "dr_failover" if has_standby else "zone_drill"
     records = [_record(path) for path in Path(evidence).glob(f"*-{runbook}/record.json")]
     passed = [
-        record for record in records if record.get("drill") and record.get("verdict") == "passed" and record.get("rto_seconds") is not None
+        record
+        for record in records
+        if record.get("drill") and record.get("verdict") == "passed" and record.get("rto_seconds") is not None
     ]
     newest = max(passed, key=lambda record: record["started"], default=None)
     age = (now - datetime.fromisoformat(newest["started"]).timestamp()) / 86400 if newest else None
@@ -205,8 +235,12 @@ def runbooks_item(directory: str, syntax_check: dict[str, Any]) -> dict[str, Any
     incidents = INCIDENT.findall(readme.read_text()) if readme.is_file() else []
     present = {path.name for path in Path(directory).glob("*.yml")}
     wrong = [] if incidents else [f"{readme} lists no incidents"]
-    wrong += [f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in present]
-    wrong += [f"{runbook} is not listed in {readme}" for runbook in sorted(present - {runbook for _, runbook in incidents})]
+    wrong += [
+        f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in present
+    ]
+    wrong += [
+        f"{runbook} is not listed in {readme}" for runbook in sorted(present - {runbook for _, runbook in incidents})
+    ]
     if syntax_check.get("rc") != 0:
         reason = (syntax_check.get("stderr") or syntax_check.get("msg") or "").rpartition("[ERROR]: ")[2]
         wrong.append(f"syntax check failed: {' '.join(reason.split())}")

@@ -13,6 +13,12 @@ def ansible(program: str) -> Path:
     if path.exists():
         return path
     if paths.INSTALLED:
-        raise Problem(f"{path} is missing", "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment")
+        raise Problem(
+            f"{path} is missing",
+            "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment",
+        )
     alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
-    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} creates it along with the lab. Without a lab: {alone}")
+    raise Problem(
+        "this checkout has no Python environment yet",
+        f"sudo {LAB} creates it along with the lab. Without a lab: {alone}",
+    )

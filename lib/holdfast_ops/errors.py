@@ -14,7 +14,10 @@ class Problem(Exception):
 
     @classmethod
     def of(cls, what: str, done: "subprocess.CompletedProcess[str]", fix: str = failures.UNKNOWN) -> "Problem":
-        """A Problem for a failed program. `what` describes the operation; the reason comes from the program's output."""
+        """A Problem for a failed program.
+
+        `what` describes the operation; the reason comes from the program's output.
+        """
         output = f"{done.stdout}\n{done.stderr}"
         reason, fix = failures.explain(done.returncode, output, fix)
         return cls(f"{what}: {reason}", fix, "" if output.strip() == reason else last_lines(output))

@@ -12,14 +12,16 @@ ROOT = Path(__file__).resolve().parents[2]
 INSTALLED = not (ROOT / "pyproject.toml").exists()
 VENV = Path(sys.prefix) if INSTALLED else ROOT / ".venv"
 STATE = Path(os.environ.get("HOLDFAST_LAB_STATE", "/var/lib/holdfast-lab")).absolute() if INSTALLED else ROOT / ".lab"
-#: Identifies the lab's owner. A pip installation uses the state directory, which survives recreating the virtual environment.
+#: Identifies the lab's owner. A pip installation uses the state directory, which survives recreating the virtual
+#: environment.
 OWNER = STATE if INSTALLED else ROOT
 #: The commands to show in messages. A pip installation needs the full path, because sudo resets PATH.
 LAB = f"{VENV}/bin/holdfast-deploy lab" if INSTALLED else "bin/lab"
 DEPLOY = f"{VENV}/bin/holdfast-deploy" if INSTALLED else "bin/holdfast-deploy"
 LOGS = STATE / "log"
 SNAPSHOTS = STATE / "snapshots"
-#: Ansible's output for `holdfast-deploy run`. It can contain users' keys, so it is kept apart from the run records, which are shared.
+#: Ansible's output for `holdfast-deploy run`. It can contain users' keys, so it is kept apart from the run records,
+#: which are shared.
 RUN_LOGS = Path(os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")).absolute() / "holdfast/log"
 SECRETS = STATE / "secrets"
 VAULT_PASSWORD = SECRETS / "vault_password"

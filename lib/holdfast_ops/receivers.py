@@ -7,7 +7,8 @@ from typing import Any
 
 from .paths import ROOT
 
-#: The integrations of Debian 13's Alertmanager and their required fields. `a|b` is one of the two; `a_file` can replace `a`.
+#: The integrations of Debian 13's Alertmanager and their required fields. `a|b` is one of the two; `a_file` can replace
+#: `a`.
 REQUIRED = {
     "discord_configs": ["webhook_url"],
     "email_configs": ["to", "from", "smarthost"],
@@ -50,7 +51,9 @@ def read_templates(paths: Any, base: Path) -> dict[str, str]:
         try:
             templates[path.name] = path.read_text(encoding="utf-8")
         except (OSError, UnicodeDecodeError) as error:
-            raise Mistake(f"monitoring_template_files: cannot read {path} ({error}). Name a UTF-8 file on this machine.") from None
+            raise Mistake(
+                f"monitoring_template_files: cannot read {path} ({error}). Name a UTF-8 file on this machine."
+            ) from None
     return templates
 
 
@@ -73,8 +76,16 @@ def undefined_templates(value: Any, defined: set[str]) -> set[str]:
     Alertmanager accepts a reference to an undefined template, and then drops every alert that needs it.
     """
     if isinstance(value, dict | list):
-        return {name for item in (value.values() if isinstance(value, dict) else value) for name in undefined_templates(item, defined)}
-    return {name for name in USED.findall(str(value)) if not BUILT_IN.fullmatch(name)} - defined - set(DEFINED.findall(str(value)))
+        return {
+            name
+            for item in (value.values() if isinstance(value, dict) else value)
+            for name in undefined_templates(item, defined)
+        }
+    return (
+        {name for name in USED.findall(str(value)) if not BUILT_IN.fullmatch(name)}
+        - defined
+        - set(DEFINED.findall(str(value)))
+    )
 
 
 def receiver_mistakes(receiver: dict[str, Any], defined: set[str]) -> Iterator[str]:
@@ -100,7 +111,10 @@ def mistakes(receivers: Any, heartbeat_url: Any, templates: dict[str, str]) -> I
         return
     names = [str(receiver.get("name", "(no name)")) for receiver in receivers]
     if set(names) - set(NAMES) or len(set(names)) < len(names):
-        yield f"monitoring_receivers has {', '.join(names)}. Name one receiver critical and one warning; a single one gets all alerts."
+        yield (
+            f"monitoring_receivers has {', '.join(names)}. Name one receiver critical and one warning; "
+            "a single one gets all alerts."
+        )
     defined = {*templates, *DEFINED.findall("".join([OUR_TEMPLATES.read_text(), *templates.values()]))}
     for name, receiver in zip(names, receivers, strict=True):
         yield from (f"Receiver {name}: {mistake}" for mistake in receiver_mistakes(receiver, defined))

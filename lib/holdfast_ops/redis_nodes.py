@@ -1,4 +1,7 @@
-"""Decisions about a host's Redis nodes, such as which vote and whom they replicate. `nodes` comes from the module redis_node_facts."""
+"""Decisions about a host's Redis nodes, such as which vote and whom they replicate.
+
+`nodes` comes from the module redis_node_facts.
+"""
 
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypedDict
@@ -17,7 +20,10 @@ class ActiveRegion(TypedDict):
 
 
 def roles(nodes: Nodes, standby: bool) -> dict[str, str]:
-    """Each node's replication role: live, else recorded, else the inventory's. A deployment therefore never undoes a failover."""
+    """Each node's replication role: live, else recorded, else the inventory's.
+
+    A deployment therefore never undoes a failover.
+    """
     known = {node["name"]: node["role"] or node["recorded_role"] for node in nodes}
     default = "replica" if standby else "primary"
     return {name: role if role in ("primary", "replica") else default for name, role in known.items()}
@@ -41,7 +47,9 @@ def active_regions(nodes: Nodes) -> list[ActiveRegion]:
 def unused(nodes: Nodes) -> bool:
     """Whether every node runs without a guard, or has never run on this host. An unreadable node counts as in use."""
     return all(
-        (node["state"], node["region"], node["region_epoch"]) == ("", "", None) if node["running"] else node["recorded_role"] is None
+        (node["state"], node["region"], node["region_epoch"]) == ("", "", None)
+        if node["running"]
+        else node["recorded_role"] is None
         for node in nodes
     )
 
@@ -49,14 +57,22 @@ def unused(nodes: Nodes) -> bool:
 def moved_primaries(nodes: Nodes, other_region: Nodes) -> Nodes:
     """The inventory entries of the primaries that this host's replicas still follow at another address."""
     followed = {node["name"]: node["primary"] for node in nodes}
-    return [primary for primary in other_region if followed.get(primary["name"]) not in (None, f"{primary['address']}:{primary['port']}")]
+    return [
+        primary
+        for primary in other_region
+        if followed.get(primary["name"]) not in (None, f"{primary['address']}:{primary['port']}")
+    ]
 
 
 def rotated_users(store: "StoreResult") -> list[dict[str, str]]:
     """The ACL users whose password has changed, from the result of the action rotation_store."""
     secrets = {user: f"redis_node_{user}_password" for user in ("service", "operator", "replica")}
     old = store["retired"]
-    return [{"name": user, "old": old[secret], "new": store["given"][secret]} for user, secret in secrets.items() if secret in old]
+    return [
+        {"name": user, "old": old[secret], "new": store["given"][secret]}
+        for user, secret in secrets.items()
+        if secret in old
+    ]
 
 
 FILTERS = {

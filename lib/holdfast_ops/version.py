@@ -21,10 +21,12 @@ def version() -> str:
 
 
 def source_version() -> str:
-    """The release, such as `0.2.0`. Any commit but the tagged one adds its time and hash: `0.2.0+20261226093000.g3f2a91c2`.
+    """The release, such as `0.2.0`.
 
-    The suffix is needed because pip does not replace a package with one of the same version. The time orders commits even in a shallow
-    clone.
+    Any commit but the tagged one adds its time and hash: `0.2.0+20261226093000.g3f2a91c2`.
+
+    The suffix is needed because pip does not replace a package with one of the same version. The time orders commits
+    even in a shallow clone.
     """
     release: str = runpy.run_path(str(ROOT / "app/src/holdfast/__init__.py"))["__version__"]
     head = _git("log", "-1", "--abbrev=8", "--date=format-local:%Y%m%d%H%M%S", "--format=%cd.g%h")

@@ -25,7 +25,9 @@ def registry(lab):
     """Open the registry's firewall to this machine temporarily, and yield the registry's address and port."""
     host, address = lab.host("lab-ops1"), lab.hosts["lab-ops1"]["address"]
     rule = f"ip saddr {address.rpartition('.')[0]}.1 tcp dport 5000 accept"
-    handle = re.search(r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}"))[1]
+    handle = re.search(
+        r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}")
+    )[1]
     yield address, 5000
     host.check_output(f"nft delete rule inet holdfast arriving handle {handle}")
 
@@ -44,12 +46,17 @@ def no_lab() -> None:
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Parametrize `host_name` (all hosts), `serving_name` (the active region's hosts), `edge` (its edges) and `mode` (CP and AP)."""
+    """Parametrize `host_name` (all hosts), `serving_name` (the active region's hosts), `edge` (its edges) and `mode`
+    (CP and AP).
+    """
     later_marks = [pytest.mark.long] if metafunc.definition.get_closest_marker("first_is_enough") else []
 
     def each(argument: str, cases: dict[str, object]) -> None:
         if argument in metafunc.fixturenames:
-            marked = [pytest.param(case, id=name, marks=later_marks if number else []) for number, (name, case) in enumerate(cases.items())]
+            marked = [
+                pytest.param(case, id=name, marks=later_marks if number else [])
+                for number, (name, case) in enumerate(cases.items())
+            ]
             metafunc.parametrize(argument, marked)
 
     if {"host_name", "serving_name", "edge"} & set(metafunc.fixturenames):

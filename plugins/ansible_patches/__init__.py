@@ -1,7 +1,8 @@
 """Every patch to ansible-core and Mitogen, and the one version check that guards them. See docs/dependencies.md.
 
-On an untested release the optional patches stay off, so playbooks still run, and runbooks refuse to start. Releases are compared by minor
-series: a security update must not block a failover. This module imports no Ansible internals, so it loads on any release.
+On an untested release the optional patches stay off, so playbooks still run, and runbooks refuse to start. Releases are
+compared by minor series: a security update must not block a failover. This module imports no Ansible internals, so it
+loads on any release.
 """
 
 from __future__ import annotations
@@ -31,21 +32,34 @@ def is_tested(package: str = "ansible-core") -> bool:
 
 
 def require_tested() -> None:
-    """Exit with code 2 on an untested ansible-core. Ansible turns any other exception from a callback into a warning and carries on."""
+    """Exit with code 2 on an untested ansible-core.
+
+    Ansible turns any other exception from a callback into a warning and carries on.
+    """
     if is_tested():
         return
     known = ", ".join(f"{major}.{minor}" for major, minor in sorted(TESTED["ansible-core"]))
     print(
-        f"Runbooks are not tested with ansible-core {release.__version__} (tested: {known}), so a failed phase might not stop the run. "
-        f"Nothing was changed.\nInstall the pinned version, then run the runbook again with holdfast-deploy run:\n  {_install_command()}",
+        f"Runbooks are not tested with ansible-core {release.__version__} (tested: {known}), "
+        "so a failed phase might not stop the run. Nothing was changed.\n"
+        f"Install the pinned version, then run the runbook again with holdfast-deploy run:\n  {_install_command()}",
         file=sys.stderr,
     )
     raise SystemExit(2)
 
 
 def _install_command() -> str:
-    if not (ROOT / "requirements.txt").exists():  # installed by pip, which keeps the package and restores its pinned dependencies
-        return shlex.join([sys.executable, "-m", "pip", "install", f"holdfast-deploy=={importlib.metadata.version('holdfast-deploy')}"])
+    # installed by pip, which keeps the package and restores its pinned dependencies
+    if not (ROOT / "requirements.txt").exists():
+        return shlex.join(
+            [
+                sys.executable,
+                "-m",
+                "pip",
+                "install",
+                f"holdfast-deploy=={importlib.metadata.version('holdfast-deploy')}",
+            ]
+        )
     pip = ROOT / ".venv/bin/pip"
     install = shlex.join([str(pip), "install", "--require-hashes", "-r", str(ROOT / "requirements.txt")])
     return install if pip.exists() else f"python3 -m venv {shlex.quote(str(ROOT / '.venv'))} && {install}"

@@ -22,7 +22,10 @@ original_propagate_deps = planner._propagate_deps
 
 
 def parse_python_path(interpreter: str | None, **others: Any) -> Any:
-    """Keep the interpreter's path whole. Mitogen would split it like a shell command, which breaks a path with spaces or quotes."""
+    """Keep the interpreter's path whole.
+
+    Mitogen would split it like a shell command, which breaks a path with spaces or quotes.
+    """
     if interpreter and os.path.isfile(interpreter):
         return [interpreter]
     return split_at_spaces(interpreter, **others)
@@ -55,7 +58,10 @@ planner._propagate_deps = propagate_deps
 
 
 def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
-    """Add the unreadable variables file's name to the error, which lacks it. Never show the file's lines, which may hold secrets."""
+    """Add the unreadable variables file's name to the error, which lacks it.
+
+    Never show the file's lines, which may hold secrets.
+    """
     source, message = getattr(error.__context__, "obj", None), str(error)
     if source is None or str(source) in message:
         return error
@@ -74,12 +80,14 @@ class StrategyModule(ThreadsMixin, StrategyMixin, Linear):
         gc.collect()
         gc.freeze()
         gc.set_threshold(50_000)  # a single template allocates more than the default of 700 objects
-        # Add worker slots up to `forks`. With Ansible's one slot per host, a task would wait for the previous task's process to exit.
+        # Add worker slots up to `forks`. With Ansible's one slot per host, a task would wait for the previous task's
+        # process to exit.
         self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
-        # Convert the base directory to a plain str. --playbook-dir gives a subclass, which Mitogen cannot send to a local connection as its
-        # working directory.
+        # Convert the base directory to a plain str. --playbook-dir gives a subclass, which Mitogen cannot send to a
+        # local connection as its working directory.
         self._loader.set_basedir("".join(self._loader.get_basedir()))
-        for ours in ROOT.glob("playbooks/vars/*.yml"):  # cache these files, or vars_files would parse them again for each task and host
+        # cache these files, or vars_files would parse them again for each task and host
+        for ours in ROOT.glob("playbooks/vars/*.yml"):
             self._loader.load_from_file(str(ours), unsafe=True, trusted_as_template=True)
         try:
             return super().run(*args, **kwargs)

@@ -1,4 +1,7 @@
-"""Applies the ansible.cfg settings that Holdfast's plays need for correctness. Check `is_tested` before applying them."""
+"""Applies the ansible.cfg settings that Holdfast's plays need for correctness.
+
+Check `is_tested` before applying them.
+"""
 
 from __future__ import annotations
 
@@ -34,12 +37,16 @@ def apply(plays: list[Any], warn: Callable[[str], None]) -> None:
             loader.add_directory(directory)
     filter_loader.add_directory(f"{ROOT}/roles/_common/filter_plugins")  # for plays that use a filter before any role
     for play in plays:
-        # Force handlers, or a failed run can change a file without reloading its service, and no later run would reload it.
+        # Force handlers, or a failed run can change a file without reloading its service, and no later run would reload
+        # it.
         play.force_handlers = True
         if play.gather_facts is None:  # gathering would stop a failover at the first lost host
             play.gather_facts = False
         for role in play.roles:  # runbooks read the variables of the roles that they import
             role.public = True
         if play.strategy.endswith(("free", "host_pinned")):
-            warn(f"Holdfast's plays use the linear strategy, because {play.strategy} ignores run_once and any_errors_fatal.")
+            warn(
+                "Holdfast's plays use the linear strategy, "
+                f"because {play.strategy} ignores run_once and any_errors_fatal."
+            )
             play.strategy = "ansible.builtin.linear"

@@ -1,7 +1,8 @@
-"""Reduces the cost of Ansible's workers, which are forked per task and host and each load the same plugins and templates.
+"""Reduces the cost of Ansible's workers, which are forked per task and host and each load the same plugins and
+templates.
 
-Plugins are loaded before the fork, and compiled templates are shared through a disk cache. Tasks that only compute, or are skipped, run in
-the main process, because a fork takes longer than they do.
+Plugins are loaded before the fork, and compiled templates are shared through a disk cache. Tasks that only compute, or
+are skipped, run in the main process, because a fork takes longer than they do.
 """
 
 from __future__ import annotations
@@ -27,10 +28,11 @@ from . import series
 BEFORE_2_21 = series() < (2, 21)
 original_compile = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
-#: Actions that contact no host and never block. add_host and group_by are excluded: since ansible-core 2.21 they wait for the main thread,
-#: and would deadlock.
+#: Actions that contact no host and never block. add_host and group_by are excluded: since ansible-core 2.21 they wait
+#: for the main thread, and would deadlock.
 COMPUTING = {
-    f"ansible.builtin.{name}" for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
+    f"ansible.builtin.{name}"
+    for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
 }
 
 
@@ -49,7 +51,8 @@ def task_context(worker: Any, task: Any) -> Iterator[dict[str, Any]]:
         try:
             yield variables
         finally:
-            if tracker := getattr(context, "_new_secrets", None):  # ansible-core 2.22 releases this tracker only when the process exits
+            # ansible-core 2.22 releases this tracker only when the process exits
+            if tracker := getattr(context, "_new_secrets", None):
                 tracker.unregister()
 
 
@@ -61,7 +64,9 @@ def run_in_place(worker: Any) -> None:
     with task_context(worker, task) as variables:
         if BEFORE_2_21:
             result = TaskExecutor(host, task, variables, *shared).run()
-            queue.send_task_result(task_result._RawTaskResult(host=host, task=task, return_data=result, task_fields=task.dump_attrs()))
+            queue.send_task_result(
+                task_result._RawTaskResult(host=host, task=task, return_data=result, task_fields=task.dump_attrs())
+            )
             return
         task.squash()
         result = TaskExecutor(host, *shared).run()
@@ -74,7 +79,8 @@ def is_skipped(worker: Any) -> bool:
     task = worker._task
     if not task.when or task.loop is not None:  # a loop evaluates the condition per item
         return False
-    with task_context(worker, task) as variables, contextlib.suppress(AnsibleError):  # the worker hits the same error and reports it
+    # the worker hits the same error and reports it
+    with task_context(worker, task) as variables, contextlib.suppress(AnsibleError):
         return not task._resolve_conditional(task.when, variables)
     return False
 
@@ -100,7 +106,9 @@ def share_templates(directory: str) -> None:
     cache_directory.mkdir(mode=0o700, exist_ok=True)
     loaded: dict[tuple[Any, ...], Any] = {}
 
-    def compile_once(self: Any, source: Any, name: Any = None, filename: Any = None, raw: bool = False, defer_init: bool = False) -> Any:
+    def compile_once(
+        self: Any, source: Any, name: Any = None, filename: Any = None, raw: bool = False, defer_init: bool = False
+    ) -> Any:
         if not isinstance(source, str) or name or filename or raw:
             return original_compile(self, source, name, filename, raw, defer_init)
         key = settings(self), defer_init, str(source)
@@ -123,7 +131,10 @@ def share_templates(directory: str) -> None:
 
 
 def settings(environment: Any) -> tuple[Any, ...]:
-    """The Jinja settings that affect compilation, for the cache key. A template can override some of them in its first line."""
+    """The Jinja settings that affect compilation, for the cache key.
+
+    A template can override some of them in its first line.
+    """
     context = _TemplateCompileContext.current(optional=True)
     starts = environment.block_start_string, environment.variable_start_string, environment.comment_start_string
     ends = environment.block_end_string, environment.variable_end_string, environment.comment_end_string

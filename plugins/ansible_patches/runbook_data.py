@@ -10,7 +10,10 @@ from . import series
 
 
 def load_extra_vars(loader: Any) -> dict[str, Any]:
-    """The -e arguments. Ansible caches this dictionary and every play reads it, so changes to it apply to the whole run."""
+    """The -e arguments.
+
+    Ansible caches this dictionary and every play reads it, so changes to it apply to the whole run.
+    """
     cached: dict[str, Any] = ansible_vars.load_extra_vars(loader)
     return cached
 
@@ -18,8 +21,8 @@ def load_extra_vars(loader: Any) -> dict[str, Any]:
 def custom_stats(result: Any) -> dict[str, Any]:
     """The data of a `set_stats` task, unmasked.
 
-    Since ansible-core 2.22, callbacks get results with every known secret replaced, even inside other words. A password such as "holdfast"
-    would corrupt the lock's path and the rollback steps.
+    Since ansible-core 2.22, callbacks get results with every known secret replaced, even inside other words. A password
+    such as "holdfast" would corrupt the lock's path and the rollback steps.
     """
     stats = result.result.get("ansible_stats") if series() < (2, 22) else result._CallbackTaskResult__utr.stats
     return dict((stats or {}).get("data", {}))

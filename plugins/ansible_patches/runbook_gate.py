@@ -1,7 +1,7 @@
 """Passes each play through the gate in lib/holdfast_ops/runbook/gate.py.
 
-This wraps `TaskQueueManager.run`, which Ansible calls for each play and each `serial` batch under every strategy. It fails closed: an
-exception stops the run, whereas Ansible would turn a callback's exception into a warning.
+This wraps `TaskQueueManager.run`, which Ansible calls for each play and each `serial` batch under every strategy. It
+fails closed: an exception stops the run, whereas Ansible would turn a callback's exception into a warning.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ Decision = Literal["run", "skip", "stop"]
 
 @dataclasses.dataclass(frozen=True)
 class Outcome:
-    """A play's hosts by result: `failed` had a failure that was not rescued, `lost` became unreachable, and `left` are the rest."""
+    """A play's hosts by result: `failed` had a failure that was not rescued, `lost` became unreachable, and `left` are
+    the rest.
+    """
 
     play: Any
     failed: set[str]
@@ -52,7 +54,8 @@ def install(admit: Callable[[Any], Decision], passed: Callable[[Outcome], bool])
         left = {host.name for host in manager._inventory.get_hosts(play.hosts)} - failed - lost - unreachable
         if not passed(Outcome(play, failed, lost, left, aborted=bool(manager._failed_hosts))):
             return int(result or manager.RUN_FAILED_HOSTS)
-        # With `any_errors_fatal`, Ansible still counts rescued hosts as failed, and would exclude them from the next play.
+        # With `any_errors_fatal`, Ansible still counts rescued hosts as failed, and would exclude them from the next
+        # play.
         manager.clear_failed_hosts()
         if ended:
             raise ended

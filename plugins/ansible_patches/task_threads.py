@@ -1,8 +1,11 @@
-"""Runs module tasks in threads of the main process. Forking a worker for each task and host costs several times as much as the task.
+"""Runs module tasks in threads of the main process.
 
-Ansible is not thread-safe, so the threads are cooperative: only the holder of TURN runs Ansible's code. A task gives it up while it waits
-for Mitogen, and the main thread while it waits for results. Hosts still work in parallel. Once the main thread stops waiting, as on Ctrl-C,
-no task takes another step. Anything that could block in another way still gets a process. Importing this module patches Mitogen.
+Forking a worker for each task and host costs several times as much as the task.
+
+Ansible is not thread-safe, so the threads are cooperative: only the holder of TURN runs Ansible's code. A task gives it
+up while it waits for Mitogen, and the main thread while it waits for results. Hosts still work in parallel. Once the
+main thread stops waiting, as on Ctrl-C, no task takes another step. Anything that could block in another way still gets
+a process. Importing this module patches Mitogen.
 
 A runbook's own plays never use threads: a failover gains too little from them to justify the risk.
 """
@@ -26,9 +29,11 @@ from ansible_mitogen import process
 from . import prepared_workers
 
 TURN = threading.RLock()
-#: How often to poll for dead workers and, since ansible-core 2.21, for workers' inventory requests. Results need no polling.
+#: How often to poll for dead workers and, since ansible-core 2.21, for workers' inventory requests. Results need no
+#: polling.
 POLL_SECONDS = 0.02
-#: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin can too.
+#: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin
+#: can too.
 ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
 start_otherwise = WorkerProcess.start
 
@@ -78,9 +83,19 @@ def close_binding(binding: Any) -> None:
 
 def fits_a_thread(worker: Any) -> bool:
     task, variables = worker._task, worker._task_vars
-    if task.until or task.retries or task.async_val or task.timeout or task.throttle or (task.loop_control and task.loop_control.pause):
+    if (
+        task.until
+        or task.retries
+        or task.async_val
+        or task.timeout
+        or task.throttle
+        or (task.loop_control and task.loop_control.pause)
+    ):
         return False
-    if task.delegate_to not in (None, "localhost") or variables.get("ansible_connection", task.connection) not in ("ssh", "local"):
+    if task.delegate_to not in (None, "localhost") or variables.get("ansible_connection", task.connection) not in (
+        "ssh",
+        "local",
+    ):
         return False
     return task.action in ACTIONS or (
         "{" not in task.action and not action_loader.has_plugin(task.action, collection_list=task.collections)

@@ -1,15 +1,15 @@
 """Keeps ansible-core 2.22 from masking ordinary words.
 
-It masks every value of an encrypted file wherever that text appears in the output. Our vault also holds token names and roles, so "ready"
-would print as "$REDACTED$y", and suggested commands would lose "runbooks" and "admin".
+It masks every value of an encrypted file wherever that text appears in the output. Our vault also holds token names and
+roles, so "ready" would print as "$REDACTED$y", and suggested commands would lose "runbooks" and "admin".
 """
 
 from __future__ import annotations
 
 from . import is_tested, series
 
-#: Shorter vault values are not masked; playbooks/secrets.yml rejects secrets that short. Passwords that Ansible prompts for or passes to
-#: modules are masked at any length.
+#: Shorter vault values are not masked; playbooks/secrets.yml rejects secrets that short. Passwords that Ansible prompts
+#: for or passes to modules are masked at any length.
 SHORTEST_SECRET = 16
 
 

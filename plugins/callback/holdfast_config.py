@@ -62,13 +62,18 @@ class CallbackModule(CallbackBase):
             return
         if unmet := unmet_requirements():
             self._display.error(
-                f"Holdfast's variables would not load correctly without {'; '.join(unmet)}. Nothing was changed. Correct that in "
-                f"{constants.CONFIG_FILE or 'ansible.cfg'} or your ANSIBLE_* variables, or use Holdfast's configuration: "
-                f"export ANSIBLE_CONFIG={shlex.quote(str(ROOT / 'ansible.cfg'))}"
+                f"Holdfast's variables would not load correctly without {'; '.join(unmet)}. Nothing was changed. "
+                f"Correct that in {constants.CONFIG_FILE or 'ansible.cfg'} or your ANSIBLE_* variables, "
+                f"or use Holdfast's configuration: export ANSIBLE_CONFIG={shlex.quote(str(ROOT / 'ansible.cfg'))}"
             )
             raise SystemExit(2)  # Ansible turns any other exception into a warning
-        if constants.DEFAULT_STDOUT_CALLBACK == "awx_display" and os.environ.get("ANSIBLE_HOST_KEY_CHECKING") == "False":
-            self._display.warning("ansible-runner turns off SSH host key checking. Set ANSIBLE_HOST_KEY_CHECKING=True in its environment.")
+        if (
+            constants.DEFAULT_STDOUT_CALLBACK == "awx_display"
+            and os.environ.get("ANSIBLE_HOST_KEY_CHECKING") == "False"
+        ):
+            self._display.warning(
+                "ansible-runner turns off SSH host key checking. Set ANSIBLE_HOST_KEY_CHECKING=True in its environment."
+            )
         if is_tested():
             play_settings.apply(plays, self._display.warning)
 

@@ -1,4 +1,6 @@
-"""Sends Ansible's usual output to the file named by HOLDFAST_LOG, which leaves the terminal to holdfast_evidence's progress lines."""
+"""Sends Ansible's usual output to the file named by HOLDFAST_LOG, which leaves the terminal to holdfast_evidence's
+progress lines.
+"""
 
 DOCUMENTATION = """
 name: holdfast_log

@@ -1,4 +1,7 @@
-"""Makes inventories/lab an alias of the inventory that bin/lab generates. The logic is in lib/holdfast_ops/lab/inventory.py."""
+"""Makes inventories/lab an alias of the inventory that bin/lab generates.
+
+The logic is in lib/holdfast_ops/lab/inventory.py.
+"""
 
 DOCUMENTATION = """
 name: holdfast_lab

@@ -1,4 +1,7 @@
-"""Stops Ansible from parsing non-inventory files as inventories. The rules are in lib/holdfast_ops/inventory/inventory_files.py."""
+"""Stops Ansible from parsing non-inventory files as inventories.
+
+The rules are in lib/holdfast_ops/inventory/inventory_files.py.
+"""
 
 DOCUMENTATION = """
 name: holdfast_other_files
@@ -32,13 +35,19 @@ class InventoryModule(BaseInventoryPlugin):
     NAME = "holdfast_other_files"
 
     def verify_file(self, path: str) -> bool:
-        """Accept files only in a directory that has an inventory source, so that a wrong -i does not pass as an empty inventory."""
-        given = [Path(os.path.abspath(source)) for source in context.CLIARGS.get("inventory") or constants.DEFAULT_HOST_LIST]
+        """Accept files only in a directory that has an inventory source, so that a wrong -i does not pass as an empty
+        inventory.
+        """
+        given = [
+            Path(os.path.abspath(source)) for source in context.CLIARGS.get("inventory") or constants.DEFAULT_HOST_LIST
+        ]
         return any(directory in Path(path).parents and has_source(directory) for directory in given)
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         if may_be_source(Path(path)):
             # Ansible tries the other plugins next, and shows this only if they all fail.
-            raise AnsibleParserError(f"Correct {path}. If it is not an inventory source, move it away or start its name with a dot.")
+            raise AnsibleParserError(
+                f"Correct {path}. If it is not an inventory source, move it away or start its name with a dot."
+            )
         if path.endswith((".yml", ".yaml", ".ini")):
             self.display.warning(f"Skipping {path}, which defines no hosts or groups. Variables belong in group_vars.")

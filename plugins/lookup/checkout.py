@@ -1,4 +1,7 @@
-"""Describes the inventory's checkout, and compares it with the one that was deployed. The logic is in lib/holdfast_ops/checkout.py."""
+"""Describes the inventory's checkout, and compares it with the one that was deployed.
+
+The logic is in lib/holdfast_ops/checkout.py.
+"""
 
 DOCUMENTATION = """
 name: checkout

@@ -1,6 +1,8 @@
-"""Reads user-supplied PEM files: certificates and keys in one file or several, in any order, with comments, from any OS.
+"""Reads user-supplied PEM files: certificates and keys in one file or several, in any order, with comments, from any
+OS.
 
-Only the requested part is returned, so a key stored with a certificate never leaks to a host or the output along with it.
+Only the requested part is returned, so a key stored with a certificate never leaks to a host or the output along with
+it.
 """
 
 DOCUMENTATION = """
@@ -55,7 +57,10 @@ class LookupModule(LookupBase):
         self.set_options(var_options=variables, direct=options)
         self._variables = variables or {}
         want, beside = self.get_option("want"), self.get_option("beside")
-        return [self._faults(str(path), beside) if want == "faults" else self._extract(str(path), want, beside) for path in terms]
+        return [
+            self._faults(str(path), beside) if want == "faults" else self._extract(str(path), want, beside)
+            for path in terms
+        ]
 
     def _read(self, path: str, labels: tuple[str, ...]) -> list[PemObject]:
         resolved = os.path.abspath(os.path.expanduser(path))

@@ -1,4 +1,7 @@
-"""Kept for inventories that call `lookup('given_regions', given_groups.zones.children)` themselves. The lookup `topology` replaces it."""
+"""Kept for inventories that call `lookup('given_regions', given_groups.zones.children)` themselves.
+
+The lookup `topology` replaces it.
+"""
 
 import runpy
 from pathlib import Path

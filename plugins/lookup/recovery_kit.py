@@ -1,4 +1,6 @@
-"""Provides what is needed to recover from a total loss: the backup repository's credentials and an encrypted inventory archive."""
+"""Provides what is needed to recover from a total loss: the backup repository's credentials and an encrypted inventory
+archive.
+"""
 
 DOCUMENTATION = """
 name: recovery_kit

@@ -34,5 +34,7 @@ class LookupModule(LookupBase):
             if not path.is_file() or path.read_bytes() != secret.encode():
                 write(path, secret)
         except OSError as error:
-            self._display.warning(f"Cannot write {path}: {error.strerror}. Set production_state_dir to a writable directory.")
+            self._display.warning(
+                f"Cannot write {path}: {error.strerror}. Set production_state_dir to a writable directory."
+            )
         return [str(path)]

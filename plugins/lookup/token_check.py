@@ -31,7 +31,11 @@ class LookupModule(LookupBase):
         own = variables["hostvars"][variables["inventory_hostname"]]
         store = Path(own.get("rotation_store", inventory / PATH)).expanduser()
         name = own.get("rotation_names", {}).get("app_api_tokens", "vault_app_api_tokens")
-        revoked = {digest: "an earlier deployment" for record in options["deployed"] for digest in record.get("revoked_tokens", [])}
+        revoked = {
+            digest: "an earlier deployment"
+            for record in options["deployed"]
+            for digest in record.get("revoked_tokens", [])
+        }
         try:
             leftovers.check_copies(inventory, passwords)
             revoked |= revocations.from_history(store, name, passwords)

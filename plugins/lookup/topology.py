@@ -1,7 +1,8 @@
 """Derives nodes, edges, monitors and endpoints from the parsed inventory, whatever its format.
 
-playbooks/group_vars calls this lookup for defaults only, so a variable that an inventory sets still wins. It is a lookup and not a vars
-plugin because only a lookup sees the variables of other hosts with Ansible's own precedence and templating.
+playbooks/group_vars calls this lookup for defaults only, so a variable that an inventory sets still wins. It is a
+lookup and not a vars plugin because only a lookup sees the variables of other hosts with Ansible's own precedence and
+templating.
 """
 
 DOCUMENTATION = """
@@ -35,7 +36,8 @@ from holdfast_ops.topology import Topology, Variables
 def find_hostvars(variables: Variables) -> Any:
     """Return `hostvars`.
 
-    Ansible omits it while evaluating an expression such as `hostvars[host].regions`. In that case, take it from the enclosing template.
+    Ansible omits it while evaluating an expression such as `hostvars[host].regions`. In that case, take it from the
+    enclosing template.
     """
     if "hostvars" in variables:
         return variables["hostvars"]
@@ -56,6 +58,7 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
         topology = LookupModule.cached
-        if not topology or topology.groups is not variables["groups"]:  # Ansible replaces `groups` whenever the inventory changes
+        # Ansible replaces `groups` whenever the inventory changes
+        if not topology or topology.groups is not variables["groups"]:
             topology = LookupModule.cached = Topology(variables["groups"], find_hostvars(variables))
         return [getattr(topology, view)(**options) for view in terms]

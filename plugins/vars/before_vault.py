@@ -1,7 +1,8 @@
-"""Applies ansible_patches/vault_masking.py, supplies the lab's vault password, and explains why a vault cannot be opened.
+"""Applies ansible_patches/vault_masking.py, supplies the lab's vault password, and explains why a vault cannot be
+opened.
 
-Vars plugins are the only plugins that Ansible always loads before it reads a vault. They run in alphabetical order, so this one precedes
-host_group_vars.
+Vars plugins are the only plugins that Ansible always loads before it reads a vault. They run in alphabetical order, so
+this one precedes host_group_vars.
 """
 
 DOCUMENTATION = """
@@ -37,7 +38,9 @@ def use_lab_password(loader: Any) -> None:
     try:
         password = paths.VAULT_PASSWORD.read_bytes().strip()
     except OSError as error:
-        raise AnsibleError(f"Cannot read {error.filename}: {error.strerror}. Use sudo, or start over with {paths.LAB} down.") from None
+        raise AnsibleError(
+            f"Cannot read {error.filename}: {error.strerror}. Use sudo, or start over with {paths.LAB} down."
+        ) from None
     loader.set_vault_secrets([("default", VaultSecret(password)), *(loader._vault.secrets or [])])
 
 
@@ -55,7 +58,8 @@ def check_vault(loader: Any, directory: str) -> None:
         raise AnsibleError(explain(problem)) from None
     try:
         leftovers.check_copies(inventory, passwords)
-    except Problem as problem:  # only warn, so as not to block a failover; commands that deploy or change tokens do their own check
+    except Problem as problem:
+        # only warn, so as not to block a failover; commands that deploy or change tokens do their own check
         Display().warning(explain(problem))
 
 

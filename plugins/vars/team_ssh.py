@@ -1,6 +1,8 @@
-"""SSH settings for an inventory that several operators share: its known_hosts file, and each operator's own private key.
+"""SSH settings for an inventory that several operators share: its known_hosts file, and each operator's own private
+key.
 
-This is a vars plugin, and not part of playbooks/group_vars, so that ad hoc commands such as the one that releases a lock get them too.
+This is a vars plugin, and not part of playbooks/group_vars, so that ad hoc commands such as the one that releases a
+lock get them too.
 """
 
 DOCUMENTATION = """
@@ -26,7 +28,9 @@ from ansible.plugins.vars import BaseVarsPlugin
 
 @functools.cache
 def ssh_args(known_hosts: str) -> str:
-    """Add `known_hosts` to ssh_args as a global file, which ssh reads in addition to the user's own and never writes."""
+    """Add `known_hosts` to ssh_args as a global file, which ssh reads in addition to the user's own and never
+    writes.
+    """
     connection_loader.get("ssh", class_only=True)  # loading the plugin registers the ssh_args setting
     configured = constants.config.get_config_value("ssh_args", plugin_type="connection", plugin_name="ssh")
     quoted = known_hosts.replace("\\", "\\\\").replace('"', '\\"')

@@ -5,7 +5,14 @@ import subprocess
 
 from tests.support.stubs import Reply, Stub
 
-STEPS = ("ps", "compose version", "buildx version", "buildx build *", "compose --file * build *", "compose --file * up *")
+STEPS = (
+    "ps",
+    "compose version",
+    "buildx version",
+    "buildx build *",
+    "compose --file * build *",
+    "compose --file * up *",
+)
 
 
 def quickstart(app, failing=None, observe=lambda call: None):

@@ -11,12 +11,20 @@ from tests.support.git_clones import commit, git
 
 def test_the_areas_table_matches_existing_files_and_covers_every_proof_group():
     files = git(paths.ROOT, "ls-files").splitlines()
-    assert [pattern for pattern in " ".join(affected.AREAS).split() if not any(affected.matches(file, pattern) for file in files)] == []
+    assert [
+        pattern
+        for pattern in " ".join(affected.AREAS).split()
+        if not any(affected.matches(file, pattern) for file in files)
+    ] == []
     assert set(" ".join(affected.AREAS.values()).split()) == set(GROUPS)
 
 
 def test_every_role_and_runbook_selects_a_proof_group_that_runs_on_hosts():
-    files = [str(file.relative_to(paths.ROOT)) for pattern in ("roles/*/tasks", "runbooks/*.yml") for file in paths.ROOT.glob(pattern)]
+    files = [
+        str(file.relative_to(paths.ROOT))
+        for pattern in ("roles/*/tasks", "runbooks/*.yml")
+        for file in paths.ROOT.glob(pattern)
+    ]
     assert [file for file in files if affected.groups([file]) == ["tooling"]] == []
 
 

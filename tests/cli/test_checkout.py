@@ -33,7 +33,9 @@ def edit(inventory, name="hosts.yml", text="second\n", committed=True):
 
 
 def suggested_fix_works(inventory, deployed):
-    subprocess.run(checkout.staleness(inventory, deployed).rpartition(": ")[2], shell=True, check=True, capture_output=True)
+    subprocess.run(
+        checkout.staleness(inventory, deployed).rpartition(": ")[2], shell=True, check=True, capture_output=True
+    )
     return checkout.staleness(inventory, deployed) == ""
 
 

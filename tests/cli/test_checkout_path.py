@@ -36,7 +36,10 @@ def test_the_secrets_playbook_runs_from_an_unusual_path(checkout, strategy):
     """secrets.yml runs local modules with the checkout's Python, as preflight's local checks do."""
     home = checkout.parent
     subprocess.run(["cp", "-rL", checkout / "inventories/production", home / "mine"], check=True)
-    script = 'export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"; exec .venv/bin/ansible-playbook playbooks/secrets.yml -i ../mine'
+    script = (
+        'export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"; '
+        "exec .venv/bin/ansible-playbook playbooks/secrets.yml -i ../mine"
+    )
     env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
     env |= {"HOME": str(home), "ANSIBLE_STRATEGY": strategy}
     succeeded(subprocess.run(["sh", "-c", script], cwd=checkout, env=env, capture_output=True, text=True, timeout=300))

@@ -60,7 +60,9 @@ def test_remaining_arguments_are_passed_through_unchanged(monkeypatch, line, run
 
 def test_lab_ssh_leaves_options_to_the_remote_command(monkeypatch, tmp_path, capfd):
     monkeypatch.setattr(paths, "STATE", tmp_path)
-    monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)]))
+    monkeypatch.setattr(
+        hosts, "read_inventory", lambda: hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
+    )
     monkeypatch.setattr(hosts, "ssh_command", lambda *_: ["sh", "-c", 'echo "$*"; exit 7', "ssh"])
     assert lab.main(["ssh", "lab-a1", "df", "-h", "--version", "--", "/"], "") == 7
     assert capfd.readouterr().out == "df -h --version -- /\n"

@@ -1,4 +1,7 @@
-"""Which commands run in the control container, and with which arguments, variables and mounts. A stub stands in for Docker."""
+"""Which commands run in the control container, and with which arguments, variables and mounts.
+
+A stub stands in for Docker.
+"""
 
 import json
 import os
@@ -66,7 +69,9 @@ def launch(*command, **variables):
         (UBUNTU, "container", "holdfast-deploy site -i inventories/lab -viprod", False),
     ],
 )
-def test_whether_a_container_is_needed_depends_on_the_os_the_override_and_the_command(checkout, system, choice, command, expected):
+def test_whether_a_container_is_needed_depends_on_the_os_the_override_and_the_command(
+    checkout, system, choice, command, expected
+):
     control_container.OS_RELEASE.write_text(system)
     os.environ["HOLDFAST_CONTROL"] = choice
     program, *arguments = command.split()
@@ -75,7 +80,14 @@ def test_whether_a_container_is_needed_depends_on_the_os_the_override_and_the_co
 
 @pytest.mark.parametrize("program", ["control", "drills", "holdfast-deploy", "lab", "test"])
 def test_arguments_settings_and_the_exit_code_pass_through(checkout, program):
-    done = launch(f"bin/{program}", "run", "a $b", HOLDFAST_LAB_PREFIX="10.0.0", https_proxy="me:hunter2@proxy", PIP_CERT="/own.pem")
+    done = launch(
+        f"bin/{program}",
+        "run",
+        "a $b",
+        HOLDFAST_LAB_PREFIX="10.0.0",
+        https_proxy="me:hunter2@proxy",
+        PIP_CERT="/own.pem",
+    )
     words = done.stdout.splitlines()
     assert done.returncode == 7 and words[-2:] == ["run", "a $b"], done
     assert {"--env=HOLDFAST_LAB_PREFIX", "--env=https_proxy", f"--volume={checkout}:{checkout}"} < set(words)
@@ -89,11 +101,21 @@ def test_a_worktree_mounts_the_main_git_directory_but_not_the_main_virtualenv(ch
     (checkout / ".git").write_text("gitdir: ../main/.git/worktrees/one\n")
     (checkout / ".venv").symlink_to(main / ".venv")
     environment, history = (word for word in launch("bin/test").stdout.splitlines() if str(main) in word)
-    assert environment.startswith("--volume=holdfast-control-venv-") and history == f"--volume={main}/.git:{main}/.git:ro"
+    assert (
+        environment.startswith("--volume=holdfast-control-venv-") and history == f"--volume={main}/.git:{main}/.git:ro"
+    )
 
 
 @pytest.mark.parametrize(
-    "setting", ["HOLDFAST_CONTROL=yes", "PATH=/none", "DOCKER_HOST=ssh://far", "SECURITY=rootless", "FAILING=version", "FAILING=build"]
+    "setting",
+    [
+        "HOLDFAST_CONTROL=yes",
+        "PATH=/none",
+        "DOCKER_HOST=ssh://far",
+        "SECURITY=rootless",
+        "FAILING=version",
+        "FAILING=build",
+    ],
 )
 def test_an_unusable_setup_is_refused_with_a_fix(checkout, setting):
     done = launch("bin/lab", **dict([setting.split("=")]))

@@ -26,8 +26,18 @@ from tests.support.waiting import wait_for
 
 def record(runbook="dr_failover", **changed):
     """The record of a successful drill."""
-    phases = [{"title": "Open", "seconds": 7.0, "ansible_seconds": 1.5}, {"title": "Switch", "seconds": 4.0, "ansible_seconds": 2.0}]
-    good = {"runbook": runbook, "verdict": "passed", "reasons": [], "phases": phases, "rto_seconds": 12.0, "rpo_seconds": 0.2}
+    phases = [
+        {"title": "Open", "seconds": 7.0, "ansible_seconds": 1.5},
+        {"title": "Switch", "seconds": 4.0, "ansible_seconds": 2.0},
+    ]
+    good = {
+        "runbook": runbook,
+        "verdict": "passed",
+        "reasons": [],
+        "phases": phases,
+        "rto_seconds": 12.0,
+        "rpo_seconds": 0.2,
+    }
     return good | {"lost_acked_writes": 0, "lost_acked_after_fault": 0, "refused_seconds": 3.0} | changed
 
 
@@ -48,7 +58,11 @@ def test_a_drill_within_its_limits_passes(runbook):
         ("dr_failover", {"rpo_seconds": 2.0}, "RPO"),
         ("dr_failover", {"loss_window_seconds": 2.0}, "RPO"),
         ("dr_failover", {"rto_seconds": None}, "RTO, in seconds: not measured"),
-        ("dr_failover", {"verdict": "failed", "reasons": ["the runbook failed in the task: Wait"]}, "failed in the task: Wait"),
+        (
+            "dr_failover",
+            {"verdict": "failed", "reasons": ["the runbook failed in the task: Wait"]},
+            "failed in the task: Wait",
+        ),
         ("dr_failback", {"lost_acked_writes": 1}, "lost: 1, limit 0"),
         ("dr_failback", {"lost_acked_after_fault": 2}, "lost: 2, limit 0"),
         ("dr_failback", {"lost_acked_after_fault": None}, "lost: not measured"),
@@ -79,19 +93,25 @@ def test_an_empty_series_does_not_pass():
 
 
 def test_the_table_shows_the_median_and_the_worst_value():
-    many = [drill(rto_seconds=seconds) for seconds in (9.0, 30.0, 10.0, 12.0)] + [drill(rto_seconds=None), drill("dr_failback")]
+    many = [drill(rto_seconds=seconds) for seconds in (9.0, 30.0, 10.0, 12.0)] + [
+        drill(rto_seconds=None),
+        drill("dr_failback"),
+    ]
     rows = {what: (mid, worst, limit) for what, mid, worst, limit in drill_numbers.table(many)}
     assert rows["dr_failover: RTO, in seconds"] == (11.0, 30.0, 30.0)
     assert rows["dr_failover: Switch, Ansible's own seconds"] == (2.0, 2.0, None)
     assert rows["dr_failback: acknowledged writes lost"] == (0.0, 0.0, 0.0)
     text = drill_numbers.text(many)
-    assert any(line.split() == ["dr_failover:", "RTO,", "in", "seconds", "11.0", "30.0", "30"] for line in text.splitlines()), text
+    assert any(
+        line.split() == ["dr_failover:", "RTO,", "in", "seconds", "11.0", "30.0", "30"] for line in text.splitlines()
+    ), text
 
 
 def test_the_summary_line_has_every_result_and_ansibles_overhead():
     line = drill_numbers.line(drill(lost_acked_writes=3, lost_acked_after_fault=1))
     assert line == (
-        "dr_failover: RTO 12, RPO 0.2, lost 4, refused 3; Ansible overhead 3.5 s; phases (total/overhead): Open 7.0/1.5, Switch 4.0/2.0"
+        "dr_failover: RTO 12, RPO 0.2, lost 4, refused 3; Ansible overhead 3.5 s; phases (total/overhead): "
+        "Open 7.0/1.5, Switch 4.0/2.0"
     )
 
 
@@ -105,7 +125,9 @@ def test_the_json_output_matches_the_text(tmp_path, capsys):
     assert re.search("x-dr_failback: .*: 11, limit 10", capsys.readouterr().out)
 
 
-@pytest.mark.parametrize("bad", [{}, {"runbook": "dr_failover"}, record(runbook="dr_follow"), {**record(), "phases": None}])
+@pytest.mark.parametrize(
+    "bad", [{}, {"runbook": "dr_failover"}, record(runbook="dr_follow"), {**record(), "phases": None}]
+)
 def test_an_invalid_or_unrelated_record_is_refused(bad):
     with pytest.raises(ValueError, match="not the record"):
         drill_numbers.read(bad, "x")
@@ -143,7 +165,11 @@ def test_lab_drill_starts_from_the_active_region(lab, home, standby):
 
 @pytest.mark.parametrize(
     ("stopped", "west", "fix"),
-    [("a1", {}, "bin/lab repairs"), ("d1", {}, "bin/lab create"), ("", {"state": "fenced"}, "run dr_follow -e to=west")],
+    [
+        ("a1", {}, "bin/lab repairs"),
+        ("d1", {}, "bin/lab create"),
+        ("", {"state": "fenced"}, "run dr_follow -e to=west"),
+    ],
 )
 def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix):
     nodes = {"east": REPLICA | {"role": "primary", "link": "-"}, "west": REPLICA | west}
@@ -168,7 +194,9 @@ def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, monkey
     monkeypatch.setattr(lab_drill, "EVIDENCE", tmp_path / "evidence")
     monkeypatch.setattr(lab_drill, "power_on", lambda *_: None)
     monkeypatch.setattr(lab_drill, "in_sync", lambda *_: True)
-    monkeypatch.setattr(lab_drill, "serving", lambda _: "west" if len(list(tmp_path.glob("evidence/*/record.json"))) == 1 else "east")
+    monkeypatch.setattr(
+        lab_drill, "serving", lambda _: "west" if len(list(tmp_path.glob("evidence/*/record.json"))) == 1 else "east"
+    )
     assert lab_drill.main() == 1
     output = capsys.readouterr().out
     reports = sorted(map(str, tmp_path.glob("evidence/*/report.html")))
@@ -208,11 +236,15 @@ def test_a_region_without_a_ready_edge_is_not_active(lab, capsys, east):
 def test_a_failed_health_check_is_retried(lab, monkeypatch):
     monkeypatch.setattr(lab_drill, "READY_SECONDS", 20)
     responses = iter(["no answer", "ready"])
-    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: next(responses) if edge.region == "east" else "standby")
+    monkeypatch.setattr(
+        smoke_test, "health", lambda edge, _mode, _client=None: next(responses) if edge.region == "east" else "standby"
+    )
     lab_drill.expect(hosts.read_inventory(), "east", lab_drill.Run(Path("x"), record("dr_failback")))
 
 
-@pytest.mark.parametrize("problem", [Problem("the disk is full", "make room"), OSError("no route"), subprocess.TimeoutExpired("ssh", 60)])
+@pytest.mark.parametrize(
+    "problem", [Problem("the disk is full", "make room"), OSError("no route"), subprocess.TimeoutExpired("ssh", 60)]
+)
 def test_an_error_is_reported_and_fails_the_series(lab, monkeypatch, capsys, tmp_path, problem):
     def stop(*_):
         raise problem
@@ -233,13 +265,20 @@ def test_an_unwritable_json_file_is_reported_without_a_traceback(lab, monkeypatc
     assert drills.main(["--count", "1"], "") == 0
     assert drills.main(["--count", "1", "--json", "/dev/full"], "") == 1
     out = capsys.readouterr().out
-    assert "Cause: /dev/full cannot be written: No space left on device" in out and "dr_failover: RTO, in seconds" in out
+    assert (
+        "Cause: /dev/full cannot be written: No space left on device" in out and "dr_failover: RTO, in seconds" in out
+    )
 
 
 def test_ctrl_c_waits_for_the_runbooks_cleanup(tmp_path):
     """Signals the whole process group, as a terminal does."""
-    runbook = "import atexit, time; atexit.register(lambda: (time.sleep(1), open('ended', 'w'))); open('begun', 'w'); time.sleep(60)"
-    command = "import pathlib, sys, holdfast_cli.progress as p; p.Report('x', 1, pathlib.Path()).stream(sys.argv[1:], print)"
+    runbook = (
+        "import atexit, time; atexit.register(lambda: (time.sleep(1), open('ended', 'w'))); open('begun', 'w'); "
+        "time.sleep(60)"
+    )
+    command = (
+        "import pathlib, sys, holdfast_cli.progress as p; p.Report('x', 1, pathlib.Path()).stream(sys.argv[1:], print)"
+    )
     process = subprocess.Popen(
         [sys.executable, "-c", command, sys.executable, "-c", runbook],
         env=os.environ | {"PYTHONPATH": str(ROOT / "cli")},
@@ -311,7 +350,11 @@ def test_measured_drill_retries_a_stalled_drill_and_fails_without_a_measurement(
 
     def drill():
         reasons = remaining.pop(0)
-        record = {"verdict": "failed" if reasons else "passed", "reasons": reasons, "rto_seconds": None if reasons else 9.0}
+        record = {
+            "verdict": "failed" if reasons else "passed",
+            "reasons": reasons,
+            "rto_seconds": None if reasons else 9.0,
+        }
         return subprocess.CompletedProcess([], 2 if reasons else 0, ""), record
 
     with contextlib.nullcontext() if passes else pytest.raises(AssertionError):

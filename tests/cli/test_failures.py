@@ -53,8 +53,12 @@ def test_bin_test_without_root_suggests_sudo(mode):
         user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
         python = shutil.which("python3", path=os.defpath) or sys.executable
         env = {"PATH": f"{place}/bin", "HOLDFAST_CONTROL": "native"}
-        done = subprocess.run([python, "bin/test", "--fast"], cwd=place, env=env, capture_output=True, text=True, **user)
-    assert done.returncode == 1 and "Fix:   sudo bin/test --fast\n" in done.stdout and not done.stderr, done.stdout + done.stderr
+        done = subprocess.run(
+            [python, "bin/test", "--fast"], cwd=place, env=env, capture_output=True, text=True, **user
+        )
+    assert done.returncode == 1 and "Fix:   sudo bin/test --fast\n" in done.stdout and not done.stderr, (
+        done.stdout + done.stderr
+    )
 
 
 @pytest.mark.parametrize(
@@ -67,11 +71,15 @@ def test_bin_test_without_root_suggests_sudo(mode):
     ],
 )
 def test_the_reason_comes_from_the_program(report, command, cause, fix):
-    problem = problem_of(report.command, command, cause="a step failed", fix="fallback", env=os.environ | {"LC_ALL": "C"})
+    problem = problem_of(
+        report.command, command, cause="a step failed", fix="fallback", env=os.environ | {"LC_ALL": "C"}
+    )
     assert cause in problem.cause and fix in problem.fix
 
 
-@pytest.mark.parametrize(("message", "in_use"), [("Pool overlaps with other one on this address space", True), ("iptables failed", False)])
+@pytest.mark.parametrize(
+    ("message", "in_use"), [("Pool overlaps with other one on this address space", True), ("iptables failed", False)]
+)
 def test_another_address_range_is_suggested_only_if_this_one_is_in_use(report, failing, monkeypatch, message, in_use):
     failing("docker", f"Error response from daemon: {message}")
     monkeypatch.setattr(inventory, "forget_addresses", lambda: None)
@@ -89,7 +97,9 @@ def test_a_stopped_container_is_reported_with_dockers_error_not_as_a_slow_boot(f
     assert "3f2a" in problem_of(hosts._wait_until_usable, None, hosts.Host("one", "127.0.0.1", "a", "east", True)).cause
 
 
-@pytest.mark.parametrize(("message", "code"), [("Connection reset by peer", 255), ("sudo: sorry, you must have a tty to run sudo", 1)])
+@pytest.mark.parametrize(
+    ("message", "code"), [("Connection reset by peer", 255), ("sudo: sorry, you must have a tty to run sudo", 1)]
+)
 def test_not_every_failure_of_sudo_is_a_wrong_password(failing, message, code):
     failing("ssh", message, code)
     connection = ssh.Way("one", "127.0.0.1", 1, "admin", "", "", over_ssh=True, by_sudo=True, checks_key=True)

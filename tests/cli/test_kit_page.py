@@ -51,7 +51,9 @@ def test_a_reformatted_kit_parses_the_same(page, change):
         assert parse(text, "kit.ini") == KIT and typos(text) == []
 
 
-@pytest.mark.parametrize("password", ["...dots", "two\n\nhosts = lines\n[kit]", "pässwörd " * 30 + "x", "a" + " " * 200 + "b"])
+@pytest.mark.parametrize(
+    "password", ["...dots", "two\n\nhosts = lines\n[kit]", "pässwörd " * 30 + "x", "a" + " " * 200 + "b"]
+)
 def test_unusual_passwords_are_kept(password):
     kit = KIT | {"vault_password": password}
     assert parse(render({"name": "prod"} | kit), "") == parse(released(kit), "") == kit

@@ -43,7 +43,9 @@ def test_running_without_root_suggests_sudo(monkeypatch, capsys):
 
 def test_low_disk_space_is_refused(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
-    monkeypatch.setattr(machine.shutil, "disk_usage", lambda _: machine.shutil._ntuple_diskusage(10**12, 10**12, 287 * 10**6))
+    monkeypatch.setattr(
+        machine.shutil, "disk_usage", lambda _: machine.shutil._ntuple_diskusage(10**12, 10**12, 287 * 10**6)
+    )
     assert main.main([], "usage") == 1
     out = capsys.readouterr().out
     assert "0.3 GB free" in out and "Fix:" in out
@@ -72,9 +74,12 @@ def test_a_failing_command_reports_cause_fix_and_log(state, capsys):
 def test_sigterm_also_ends_the_child_process(tmp_path):
     script = "import pathlib, sys; from holdfast_cli.progress import Report; "
     script += (
-        "Report('try', 1, pathlib.Path(sys.argv[1])).stream(['sh', '-c', 'echo $$; exec sleep 99'], lambda pid: print(pid, flush=True))"
+        "Report('try', 1, pathlib.Path(sys.argv[1])).stream(['sh', '-c', 'echo $$; exec sleep 99'], lambda pid: "
+        "print(pid, flush=True))"
     )
-    process = subprocess.Popen([sys.executable, "-c", script, tmp_path], cwd=ROOT / "cli", stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen(
+        [sys.executable, "-c", script, tmp_path], cwd=ROOT / "cli", stdout=subprocess.PIPE, text=True
+    )
     started = int(process.stdout.readline())
     process.terminate()
     assert process.wait(timeout=60) == 143
@@ -101,17 +106,23 @@ def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
     for act in (lambda r: hosts.make(r, lab, "image"), lambda r: hosts.remove(r, any_owner=False)):
         with pytest.raises(progress.Problem, match=f"from {state}") as caught:
             act(progress.Report("try", 1, state / "log"))
-        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.fix  # the owner's directory is not a checkout
+        # the owner's directory is not a checkout
+        assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.fix
 
 
 def test_the_lab_of_a_deleted_checkout_is_removed(state, monkeypatch, host_programs):
     owners = [f"{state}/gone", ""]
     monkeypatch.setattr(hosts, "owner", lambda: owners.pop(0))
-    monkeypatch.setattr(hosts, "docker", lambda *arguments: subprocess.run(["echo", *arguments], capture_output=True, text=True))
+    monkeypatch.setattr(
+        hosts, "docker", lambda *arguments: subprocess.run(["echo", *arguments], capture_output=True, text=True)
+    )
     monkeypatch.setattr(hosts, "_make_key", lambda _: None)
     monkeypatch.setattr(hosts, "make_network", lambda *_: None)
     monkeypatch.setattr(paths, "KNOWN_HOSTS", state / "known")
-    assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "running"
+    assert (
+        hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image")
+        == "running"
+    )
     assert host_programs["docker"].called("rm -f -v *")
 
 
@@ -137,14 +148,20 @@ def test_a_host_is_ready_once_it_has_booted_and_accepts_ssh(state, host_programs
     assert [call.program for call in calls] == ["docker", "ssh", "ssh", "ssh"]
 
 
-@pytest.mark.parametrize(("program", "cause"), [("docker", "has not started all its services"), ("ssh", "SSH to 192.0.2.1")])
+@pytest.mark.parametrize(
+    ("program", "cause"), [("docker", "has not started all its services"), ("ssh", "SSH to 192.0.2.1")]
+)
 def test_an_unusable_host_is_reported_with_a_fix(state, host_programs, monkeypatch, program, cause):
     monkeypatch.setattr(hosts, "SSH_SECONDS", 0)
     host_programs[program].add({"*": NOT_READY})
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
     with pytest.raises(progress.Problem, match=cause) as caught:
         hosts._wait_until_usable(lab, lab.hosts[0])
-    assert "lab-a1" in caught.value.cause and "docker exec lab-a1" in caught.value.fix and "not there yet" in caught.value.detail
+    assert (
+        "lab-a1" in caught.value.cause
+        and "docker exec lab-a1" in caught.value.fix
+        and "not there yet" in caught.value.detail
+    )
 
 
 def test_a_missing_virtualenv_is_reported_with_a_fix(monkeypatch, tmp_path):
@@ -165,12 +182,16 @@ def test_a_broken_pipe_exits_quietly(command):
 
 @pytest.mark.parametrize(("regions_ms", "zones_ms"), [(80, 0), (80, 30), (40, 40)])
 def test_the_links_delays_add_up_to_the_requested_round_trips(regions_ms, zones_ms):
-    lab = hosts.Lab("", "", [hosts.Host("", "", "", region, bool(region)) for region in ("east", "east", "west", "")], "east")
+    lab = hosts.Lab(
+        "", "", [hosts.Host("", "", "", region, bool(region)) for region in ("east", "east", "west", "")], "east"
+    )
     a, b, standby, operations = (delay.Delay(regions_ms, zones_ms).one_way_ms(lab, host) for host in lab.hosts)
     assert (2 * (a + standby), 2 * (a + b), operations) == (regions_ms, zones_ms, 0)
 
 
-@pytest.mark.parametrize("arguments", ["", "80", "--regions=-1", "--regions=1001", "--zones=far", "--regions=10 --zones=40ms"])
+@pytest.mark.parametrize(
+    "arguments", ["", "80", "--regions=-1", "--regions=1001", "--zones=far", "--regions=10 --zones=40ms"]
+)
 def test_an_impossible_delay_is_a_usage_error(arguments):
     assert subprocess.run([ROOT / "bin/lab", "delay", *arguments.split()], capture_output=True).returncode == 2
 
@@ -198,7 +219,11 @@ def test_watcher_reads_plays_changes_and_failed_hosts(state, capsys):
 
 def test_the_end_of_a_failed_tasks_output_is_shown():
     """A build's error is at the end of its log."""
-    result = '{"changed": false, "msg": "Building failed", "stderr": "#1 fine\\n' + "#2 fine\\n" * 50 + 'E: Hash Sum mismatch"}'
+    result = (
+        '{"changed": false, "msg": "Building failed", "stderr": "#1 fine\\n'
+        + "#2 fine\\n" * 50
+        + 'E: Hash Sum mismatch"}'
+    )
     shown = playbook.said(f"[lab-ops1]: FAILED! => {result}")
     assert shown.startswith("[lab-ops1]: FAILED! Building failed\n") and shown.endswith("E: Hash Sum mismatch")
     assert "#1 fine" not in shown

@@ -18,7 +18,8 @@ from tests.support.stubs import Reply, Stub
 
 HOSTS = ["a1,{}.11,east,a", "b1,{}.12,east,b", "c1,{}.13,east,c", "dr1,{}.14,west,d", "ops1,{}.15"]
 IMPORTS = (
-    "from holdfast_cli.lab import hosts, secrets_files; from holdfast_ops.lab import inventory; from holdfast_cli.progress import Report; "
+    "from holdfast_cli.lab import hosts, secrets_files; from holdfast_ops.lab import inventory; "
+    "from holdfast_cli.progress import Report; "
 )
 CREATE = "inventory.write(); print(secrets_files.make(Report('test', 1)))"
 
@@ -35,14 +36,23 @@ class Checkout:
         shutil.copy(ROOT / "ansible.cfg", root)
 
     def run(self, *command, **variables):
-        environment = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", "HOME": str(self.root), "PYTHONPATH": "cli"} | variables
-        return subprocess.run(command, cwd=self.root, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        environment = {
+            "PATH": os.environ["PATH"],
+            "LANG": "C.UTF-8",
+            "HOME": str(self.root),
+            "PYTHONPATH": "cli",
+        } | variables
+        return subprocess.run(
+            command, cwd=self.root, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True
+        )
 
     def python(self, code, **variables):
         return succeeded(self.run(sys.executable, "-c", IMPORTS + code, **variables)).stdout.strip()
 
     def variables(self, *options):
-        return json.loads(succeeded(self.run(".venv/bin/ansible-inventory", "--list", *options)).stdout)["_meta"]["hostvars"]
+        return json.loads(succeeded(self.run(".venv/bin/ansible-inventory", "--list", *options)).stdout)["_meta"][
+            "hostvars"
+        ]
 
 
 @pytest.fixture(scope="module")
@@ -54,8 +64,23 @@ def lab(tmp_path_factory):
 
 def test_the_inventory_is_what_init_writes_plus_one_file(lab):
     answers = [f"--host=lab-{host.format('172.30.99')}" for host in HOSTS]
-    answers += ["--user=admin", f"--key={lab.state}/ssh/id_ed25519", f"--state-directory={lab.state}", "--admins=172.30.99.1"]
-    succeeded(lab.run("bin/holdfast-deploy", "init", "mine", *answers, "--domain=holdfast.test", "--clients=any", "--backups=operations"))
+    answers += [
+        "--user=admin",
+        f"--key={lab.state}/ssh/id_ed25519",
+        f"--state-directory={lab.state}",
+        "--admins=172.30.99.1",
+    ]
+    succeeded(
+        lab.run(
+            "bin/holdfast-deploy",
+            "init",
+            "mine",
+            *answers,
+            "--domain=holdfast.test",
+            "--clients=any",
+            "--backups=operations",
+        )
+    )
     mine = lab.root / "mine"
     (mine / "hosts.yml").write_text((mine / "hosts.yml").read_text().replace("-i mine", "-i inventories/lab"))
     (mine / "group_vars/all").mkdir(parents=True)
@@ -63,7 +88,10 @@ def test_the_inventory_is_what_init_writes_plus_one_file(lab):
         shutil.copy(file, mine / "group_vars/all")
 
     expected = lab.variables("-i", "mine", "--vault-password-file=.lab/secrets/vault_password")
-    found = {host: {name: value for name, value in own.items() if not name.startswith("lab_")} for host, own in lab.variables().items()}
+    found = {
+        host: {name: value for name, value in own.items() if not name.startswith("lab_")}
+        for host, own in lab.variables().items()
+    }
     assert found == expected
     assert (lab.deployment / "hosts.yml").read_text() == (mine / "hosts.yml").read_text()
     assert found["lab-a1"]["vault_monitoring_password"] == (lab.state / "secrets/monitoring_password").read_text()
@@ -93,7 +121,10 @@ def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
     lab = Checkout(tmp_path)
     Stub(tmp_path / "bin/docker", {"network *": Reply(code=1)})
     create = "inventory.write(); hosts.make_network(Report('test', 1), hosts.Lab('172.30.77.0/24', '', []))"
-    assert "172.30.77.0/24" in lab.run(sys.executable, "-c", IMPORTS + create, PATH=str(tmp_path / "bin")).stderr.splitlines()[-1]
+    assert (
+        "172.30.77.0/24"
+        in lab.run(sys.executable, "-c", IMPORTS + create, PATH=str(tmp_path / "bin")).stderr.splitlines()[-1]
+    )
     lab.python("inventory.write()", HOLDFAST_LAB_PREFIX="172.30.99")
     assert "172.30.99.11" in (lab.deployment / "hosts.yml").read_text()
 
@@ -101,7 +132,11 @@ def test_another_address_range_can_be_chosen_after_a_conflict(tmp_path):
 @pytest.mark.parametrize("rotating", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_plain_ansible_reads_the_secrets_and_settings_of_a_lab_from_an_earlier_release(tmp_path, rotating):
     export("76714929", tmp_path, "cli", "pyproject.toml")
-    subprocess.run([sys.executable, "-c", "from holdfast_cli.lab import secrets_files as s; s.make()"], cwd=tmp_path / "cli", check=True)
+    subprocess.run(
+        [sys.executable, "-c", "from holdfast_cli.lab import secrets_files as s; s.make()"],
+        cwd=tmp_path / "cli",
+        check=True,
+    )
     lab = Checkout(tmp_path / "new")
     (tmp_path / ".lab").rename(lab.state)
     files = {"address_prefix": "172.30.98", "witness": "", "pki/ca.pem": "the CA", "images.lock.yml": "app: image"}

@@ -23,13 +23,20 @@ CREATE_CA = """
     - ansible.builtin.import_role: {name: pki, tasks_from: ca_stage}
       vars: {stage: accept}
 """
-LOCAL = json.dumps({"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": f"{ROOT}/.venv/bin/python"})
+LOCAL = json.dumps(
+    {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": f"{ROOT}/.venv/bin/python"}
+)
 
 
 def environment(home: Path) -> dict[str, str]:
     home.mkdir(exist_ok=True)
     (password := home / ".holdfast-vault-password").write_text("the team's vault password\n")
-    return {"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "HOME": str(home), "ANSIBLE_VAULT_PASSWORD_FILE": str(password)}
+    return {
+        "PATH": os.environ["PATH"],
+        "LC_ALL": "C.UTF-8",
+        "HOME": str(home),
+        "ANSIBLE_VAULT_PASSWORD_FILE": str(password),
+    }
 
 
 def run(home: Path, *command, cwd=None, **variables):
@@ -46,7 +53,14 @@ def released(place: Path, release: str, example: bool) -> Path:
     if example:
         shutil.copytree(old / "inventories/production", inventory)
     else:
-        succeeded(run(home, old / "bin/holdfast-deploy", "init", *arguments(inventory, ZONES, alerts="", **{"state-directory": ""})))
+        succeeded(
+            run(
+                home,
+                old / "bin/holdfast-deploy",
+                "init",
+                *arguments(inventory, ZONES, alerts="", **{"state-directory": ""}),
+            )
+        )
     (old / "playbooks/ca.yml").write_text(CREATE_CA)
     for playbook in ("secrets", "ca"):
         command = [ROOT / ".venv/bin/ansible-playbook", f"playbooks/{playbook}.yml", "-i", inventory, "-e", LOCAL]
@@ -56,8 +70,13 @@ def released(place: Path, release: str, example: bool) -> Path:
 
 def in_use(inventory: Path, home: Path) -> dict[str, bytes]:
     """Return the CA files and the token that playbooks use for the operator whose home directory is `home`."""
-    found = evaluate("state_found", ["state"], ["-i", str(inventory)], environment(home) | {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"})
-    files = [*(Path(found[name]) for name in ("ca_file", "ca_key_file")), *Path(found["ca_key_file"]).parent.glob("rotation/new.*")]
+    found = evaluate(
+        "state_found", ["state"], ["-i", str(inventory)], environment(home) | {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
+    )
+    files = [
+        *(Path(found[name]) for name in ("ca_file", "ca_key_file")),
+        *Path(found["ca_key_file"]).parent.glob("rotation/new.*"),
+    ]
     return {file.name: file.read_bytes() for file in files} | {"token": Path(found["token_file"]).read_bytes()}
 
 
@@ -99,7 +118,10 @@ def test_after_the_move_a_clone_has_the_ca_and_the_token(tmp_path, release, exam
 
 
 def test_an_interrupted_copy_is_not_used_and_is_redone(tmp_path, monkeypatch):
-    files, write = {"ca.pem": b"certificate", "ca.key": b"key", "rotation/new.key": b"next"}, move_state.write_atomically
+    files, write = (
+        {"ca.pem": b"certificate", "ca.key": b"key", "rotation/new.key": b"next"},
+        move_state.write_atomically,
+    )
 
     def interrupted(path, *rest):
         if path.name == "new.key":

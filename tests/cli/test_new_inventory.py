@@ -45,7 +45,11 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
         ([A, B, f"{C},private=10.0.0.3"], {}, "private="),
         ([A, B, f"{C},ssh=admin@c1"], {}, "'admin@c1'"),
         ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {}, "--between-regions"),
-        ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {"between-regions": "private"}, "2 hosts have the address 10.0.0.1"),
+        (
+            [*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"],
+            {"between-regions": "private"},
+            "2 hosts have the address 10.0.0.1",
+        ),
         ([*NAT, "d1,10.0.0.4,west,d"], {"between-regions": "public"}, "d1 has no public address"),
         (ZONES, {"stretched": "100.5"}, "100.5 ms"),
         (ZONES, {"stretched": "-4"}, "'-4'"),
@@ -63,7 +67,11 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
         (ZONES, {"domain": "*.kv.example.net"}, "*.kv.example.net"),
         (ZONES, {"domain": "192.0.2.11"}, "192.0.2.11"),
         (ZONES, {"backups": "s3://bucket/prefix"}, "s3://bucket/prefix"),
-        (ZONES, {"backups": "s3:https://key:sec/ret@s3.example.net/bucket"}, "'s3:https://key:***@s3.example.net/bucket'"),
+        (
+            ZONES,
+            {"backups": "s3:https://key:sec/ret@s3.example.net/bucket"},
+            "'s3:https://key:***@s3.example.net/bucket'",
+        ),
         (ZONES, {"backups": "s3:https://s3.example.net/Bucket"}, "Bucket"),
         (ZONES, {"backups": "sftp:backup@192.0.2.9:relative"}, "relative"),
         (ZONES, {"backups": "sftp:backup:hunter2@192.0.2.9:/x"}, "'sftp:backup:***@192.0.2.9:/x'"),
@@ -82,7 +90,11 @@ def test_invalid_input_is_refused_with_cause_and_fix(tmp_path, monkeypatch, host
 @pytest.mark.parametrize(
     ("question", "typed", "expected"),
     [
-        ("host", "IP-10-0-1-5.Example.NET., 10.0.1.5/24, eu-central-1, 1", ("ip-10-0-1-5.example.net", "10.0.1.5", "eu-central-1", "1")),
+        (
+            "host",
+            "IP-10-0-1-5.Example.NET., 10.0.1.5/24, eu-central-1, 1",
+            ("ip-10-0-1-5.example.net", "10.0.1.5", "eu-central-1", "1"),
+        ),
         ("host", "a1\t192.0.2.11\tGRA11\tUS-ASHBURN-AD-1\r", ("a1", "192.0.2.11", "gra11", "us-ashburn-ad-1")),
         ("host", "ops;192.0.2.20;;", ("ops", "192.0.2.20")),
         ("user", "root", "root"),
@@ -125,7 +137,9 @@ def test_folders_of_the_same_name_get_state_directories_of_their_own(tmp_path, m
         written = folder / ("group_vars/all/production.yml" if example else "hosts.yml")
         return re.findall(r'production_state_dir: "\{\{.*HOME.*\}\}/(.*)"', written.read_text())
 
-    assert [state(parent) for parent in ("one", "two", "one")] == [[f"holdfast-production{end}"] for end in ("", "-2", "")]
+    assert [state(parent) for parent in ("one", "two", "one")] == [
+        [f"holdfast-production{end}"] for end in ("", "-2", "")
+    ]
 
 
 def test_a_non_empty_directory_is_not_overwritten(tmp_path):
@@ -137,7 +151,9 @@ def test_a_non_empty_directory_is_not_overwritten(tmp_path):
 
 
 def test_init_prompts_for_missing_values_until_they_are_valid(tmp_path, capsys, monkeypatch):
-    answers = iter([A, "b1", B, C, "", "far", "no", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"])
+    answers = iter(
+        [A, "b1", B, C, "", "far", "no", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"]
+    )
     prompts: list[str] = []
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     monkeypatch.setattr("builtins.input", lambda question: prompts.append(question) or next(answers))
@@ -162,10 +178,16 @@ def test_init_prompts_for_public_addresses_and_the_route_between_regions(tmp_pat
 
 def test_zone_names_stay_strings(tmp_path):
     """Without quotes, YAML would read these zone names as numbers or booleans."""
-    hosts = ["a1.example.net,192.0.2.11,east,1", "b1.example.net,192.0.2.12,east,no", "c1.example.net,192.0.2.13,east,1e3"]
+    hosts = [
+        "a1.example.net,192.0.2.11,east,1",
+        "b1.example.net,192.0.2.12,east,no",
+        "c1.example.net,192.0.2.13,east,1e3",
+    ]
     assert init.main(arguments(tmp_path / "mine", hosts), "init") == 0
     inventory = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())
-    assert [host["zone"] for host in inventory["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()] == [
+    assert [
+        host["zone"] for host in inventory["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()
+    ] == [
         "1",
         "no",
         "1e3",
@@ -174,7 +196,10 @@ def test_zone_names_stay_strings(tmp_path):
 
 @pytest.mark.parametrize(
     ("backups", "keys"),
-    [("s3:https://s3.example.net/bucket", {"s3_key_id", "s3_secret_key"}), ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"})],
+    [
+        ("s3:https://s3.example.net/bucket", {"s3_key_id", "s3_secret_key"}),
+        ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"}),
+    ],
 )
 def test_a_remote_repository_gets_credential_variables(tmp_path, backups, keys):
     assert init.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0
@@ -188,7 +213,9 @@ def test_each_receiver_kind_passes_amtool_and_the_option_may_be_omitted(tmp_path
     text = re.sub(r"\{\{ vault_alerts_\w+ \}\}", "https://127.0.0.1:1/", (tmp_path / "mine/hosts.yml").read_text())
     receivers = yaml.safe_load(text)["all"]["vars"].get("monitoring_receivers", [])
     assert len(receivers) == len(given_secrets.missing_for_alerts(tmp_path / "mine", [])) == bool(kind)
-    (tmp_path / "config.yml").write_text(yaml.safe_dump({"route": {"receiver": "other"}, "receivers": [{"name": "other"}, *receivers]}))
+    (tmp_path / "config.yml").write_text(
+        yaml.safe_dump({"route": {"receiver": "other"}, "receivers": [{"name": "other"}, *receivers]})
+    )
     succeeded(run_tool("prometheus-alertmanager", "amtool", "check-config", tmp_path / "config.yml"))
 
 

@@ -22,13 +22,21 @@ LEFT_OUT = re.compile(
     r"|bin/(control|drills|holdfast-deploy|quickstart|test)$|(?!ansible\.cfg)[^/]+$"
 )
 #: Untracked files in a used checkout, which must not be packaged.
-UNTRACKED = ["inventories/mine/hosts.yml", ".lab/secrets/key", "app/.env", "app/.secrets/key", "roles/app/files/__pycache__/x.pyc"]
+UNTRACKED = [
+    "inventories/mine/hosts.yml",
+    ".lab/secrets/key",
+    "app/.env",
+    "app/.secrets/key",
+    "roles/app/files/__pycache__/x.pyc",
+]
 
 
 @pytest.fixture(scope="module")
 def checkout(tmp_path_factory):
     place = tmp_path_factory.mktemp("package") / "checkout"
-    for name in subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout.split("\0")[:-1]:
+    for name in subprocess.run(
+        ["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True
+    ).stdout.split("\0")[:-1]:
         (place / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, place / name, follow_symlinks=False)
     git = ["git", "-C", place, "-c", "user.name=test", "-c", "user.email=test@example.net"]
@@ -53,9 +61,18 @@ class Installed:
     def __call__(self, *arguments: str | Path, code: int = 0, **more: str) -> str:
         """Run holdfast-deploy from an empty directory, and return its output."""
         env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "HOLDFAST_"))}
-        env |= {"HOME": str(self.home), "PYTHONPATH": str(self.place), "ANSIBLE_NOCOLOR": "1", "HOLDFAST_LAB_STATE": "no-lab"} | more
+        env |= {
+            "HOME": str(self.home),
+            "PYTHONPATH": str(self.place),
+            "ANSIBLE_NOCOLOR": "1",
+            "HOLDFAST_LAB_STATE": "no-lab",
+        } | more
         done = subprocess.run(
-            [self.place / "bin/holdfast-deploy", *arguments], cwd=self.home.parent / "empty", env=env, capture_output=True, text=True
+            [self.place / "bin/holdfast-deploy", *arguments],
+            cwd=self.home.parent / "empty",
+            env=env,
+            capture_output=True,
+            text=True,
         )
         assert done.returncode == code, done.stdout[-3000:] + done.stderr[-3000:]
         return done.stdout
@@ -64,7 +81,18 @@ class Installed:
 @pytest.fixture(scope="module")
 def deploy(checkout):
     installed = Installed(checkout.parent)
-    pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", installed.place, checkout]
+    pip = [
+        sys.executable,
+        "-m",
+        "pip",
+        "install",
+        "-q",
+        "--no-deps",
+        "--no-build-isolation",
+        "--target",
+        installed.place,
+        checkout,
+    ]
     done = subprocess.run(pip, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     return installed
@@ -72,15 +100,25 @@ def deploy(checkout):
 
 def files(tree: Path, names: list[str]) -> dict[str, tuple[bytes, bool]]:
     """Return {name: (content, is executable)}, following symlinks."""
-    found = [place for name in names for place in (tree / name).rglob("*") if place.is_file()] + [tree / name for name in names]
-    return {str(place.relative_to(tree)): (place.read_bytes(), os.access(place, os.X_OK)) for place in found if place.is_file()}
+    found = [place for name in names for place in (tree / name).rglob("*") if place.is_file()] + [
+        tree / name for name in names
+    ]
+    return {
+        str(place.relative_to(tree)): (place.read_bytes(), os.access(place, os.X_OK))
+        for place in found
+        if place.is_file()
+    }
 
 
 def test_the_package_contains_exactly_the_tracked_files(checkout, deploy):
-    tracked = subprocess.run(["git", "ls-files"], cwd=checkout, capture_output=True, text=True, check=True).stdout.splitlines()
+    tracked = subprocess.run(
+        ["git", "ls-files"], cwd=checkout, capture_output=True, text=True, check=True
+    ).stdout.splitlines()
     wanted = files(checkout, [name for name in tracked if not LEFT_OUT.match(name)])
     tree = deploy.place / "holdfast_deploy"
-    packaged = files(tree, [str(place.relative_to(tree)) for place in tree.rglob("*") if place.is_file() and place.suffix != ".pyc"])
+    packaged = files(
+        tree, [str(place.relative_to(tree)) for place in tree.rglob("*") if place.is_file() and place.suffix != ".pyc"]
+    )
     assert sorted(packaged) == sorted(wanted)
     assert [name for name in wanted if packaged[name] != wanted[name]] == []
     assert "runbooks/group_vars/zones.yml" in packaged
@@ -88,20 +126,41 @@ def test_the_package_contains_exactly_the_tracked_files(checkout, deploy):
 
 def test_the_service_package_is_complete(checkout, tmp_path):
     shutil.copytree(checkout / "app", tmp_path / "app")  # the build leaves files beside the sources
-    pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", tmp_path / "packages"]
+    pip = [
+        sys.executable,
+        "-m",
+        "pip",
+        "install",
+        "-q",
+        "--no-deps",
+        "--no-build-isolation",
+        "--target",
+        tmp_path / "packages",
+    ]
     subprocess.run([*pip, tmp_path / "app"], check=True)
-    packaged = [place for place in (tmp_path / "packages/holdfast").rglob("*") if place.is_file() and place.suffix != ".pyc"]
-    tracked = subprocess.run(["git", "ls-files", "holdfast"], cwd=checkout / "app/src", capture_output=True, text=True, check=True).stdout
+    packaged = [
+        place for place in (tmp_path / "packages/holdfast").rglob("*") if place.is_file() and place.suffix != ".pyc"
+    ]
+    tracked = subprocess.run(
+        ["git", "ls-files", "holdfast"], cwd=checkout / "app/src", capture_output=True, text=True, check=True
+    ).stdout
     assert sorted(str(place.relative_to(tmp_path / "packages")) for place in packaged) == sorted(tracked.splitlines())
     env = os.environ | {"PYTHONPATH": str(tmp_path / "packages")}
     result = subprocess.run(
-        [tmp_path / "packages/bin/holdfast", "--help"], cwd=tmp_path, env=env, capture_output=True, text=True, check=True
+        [tmp_path / "packages/bin/holdfast", "--help"],
+        cwd=tmp_path,
+        env=env,
+        capture_output=True,
+        text=True,
+        check=True,
     )
     assert "usage: holdfast" in result.stdout
     assert (tmp_path / f"packages/holdfast-{__version__}.dist-info").is_dir()
 
 
-@pytest.mark.parametrize("source", ["{}/client", pytest.param("git+file://{}#subdirectory=client", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    "source", ["{}/client", pytest.param("git+file://{}#subdirectory=client", marks=pytest.mark.long)]
+)
 def test_the_client_has_the_same_version(checkout, deploy, tmp_path, source):
     pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", tmp_path]
     subprocess.run([*pip, source.format(checkout)], check=True)
@@ -119,7 +178,10 @@ def test_the_package_version_includes_the_commit(checkout, deploy):
 def test_the_tagged_commit_and_a_tree_without_git_have_the_plain_version(checkout, tmp_path):
     def versions():
         commands = [tmp_path / "bin/holdfast-deploy", "--version"], ["-m", "hatchling", "version"]
-        return {subprocess.check_output([sys.executable, *command], cwd=tmp_path, text=True).split()[-1] for command in commands}
+        return {
+            subprocess.check_output([sys.executable, *command], cwd=tmp_path, text=True).split()[-1]
+            for command in commands
+        }
 
     subprocess.run(["git", "clone", "-q", checkout, tmp_path], check=True)
     subprocess.run(["git", "tag", f"v{__version__}"], cwd=tmp_path, check=True)
@@ -154,12 +216,16 @@ def test_where_prints_the_installation_directory(deploy):
     assert deploy("where").strip() == str(deploy.place / "holdfast_deploy")
 
 
-@pytest.mark.parametrize(("named", "least"), [("dr_failover.yml", 1), pytest.param("*.yml", 21, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("named", "least"), [("dr_failover.yml", 1), pytest.param("*.yml", 21, marks=pytest.mark.long)]
+)
 def test_packaged_playbooks_and_runbooks_pass_the_syntax_check(deploy, named, least):
     tree = deploy.place / "holdfast_deploy"
     books = sorted([*tree.glob(f"playbooks/{named}"), *tree.glob(f"runbooks/{named}")])
     output = deploy("site", *books, "--syntax-check")
-    assert [line for line in output.splitlines() if line] == [f"playbook: {book}" for book in [tree / "playbooks/site.yml", *books]]
+    assert [line for line in output.splitlines() if line] == [
+        f"playbook: {book}" for book in [tree / "playbooks/site.yml", *books]
+    ]
     assert len(books) >= least
 
 
@@ -200,7 +266,10 @@ def test_image_source_hashes_are_the_same_in_checkout_and_package(checkout, depl
     listed = yaml.safe_load((ROOT / "playbooks/images.yml").read_text())
     images = next(play["vars"]["images_list"] for play in listed if "images_list" in play.get("vars", {}))
     contexts = [
-        {"name": f"{image['name']} {which}", "context": image["context"].replace("{{ playbook_dir }}", f"{tree}/playbooks")}
+        {
+            "name": f"{image['name']} {which}",
+            "context": image["context"].replace("{{ playbook_dir }}", f"{tree}/playbooks"),
+        }
         for image in images
         for which, tree in (("cloned", checkout), ("installed", deploy.place / "holdfast_deploy"))
     ]

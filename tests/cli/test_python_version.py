@@ -1,4 +1,6 @@
-"""Unsupported Pythons are refused with one message, and `.venv` is reinstalled when its interpreter or requirements change."""
+"""Unsupported Pythons are refused with one message, and `.venv` is reinstalled when its interpreter or requirements
+change.
+"""
 
 import subprocess
 import sys
@@ -12,7 +14,10 @@ from tests.support import ROOT
 from tests.support.programs import write_program
 
 LAUNCHERS = sorted(path.name for path in (ROOT / "bin").iterdir() if "holdfast_cli" in path.read_text())
-FAKED = "import runpy, sys; sys.version_info = (3, int(sys.argv[1]), 0); del sys.argv[:2]; runpy.run_path(sys.argv[0], run_name='__main__')"
+FAKED = (
+    "import runpy, sys; sys.version_info = (3, int(sys.argv[1]), 0); del sys.argv[:2]; "
+    "runpy.run_path(sys.argv[0], run_name='__main__')"
+)
 
 
 @pytest.fixture
@@ -27,7 +32,9 @@ def report(tmp_path, monkeypatch):
 @pytest.mark.parametrize("minor", ["10", "16"])
 @pytest.mark.parametrize("launcher", LAUNCHERS)
 def test_launchers_refuse_an_unsupported_python(launcher, minor):
-    done = subprocess.run([sys.executable, "-c", FAKED, minor, ROOT / "bin" / launcher, "--help"], capture_output=True, text=True)
+    done = subprocess.run(
+        [sys.executable, "-c", FAKED, minor, ROOT / "bin" / launcher, "--help"], capture_output=True, text=True
+    )
     [message] = done.stderr.splitlines()
     assert done.returncode == 1 and f"3.{minor}" in message and "3.11 to 3.15" in message and message.endswith(launcher)
 
@@ -43,7 +50,9 @@ def test_an_unusable_holdfast_python_leaves_the_virtualenv_alone(report, tmp_pat
 
 
 @pytest.mark.long
-def test_the_virtualenv_is_reinstalled_if_requirements_change_or_its_interpreter_is_removed(report, tmp_path, monkeypatch):
+def test_the_virtualenv_is_reinstalled_if_requirements_change_or_its_interpreter_is_removed(
+    report, tmp_path, monkeypatch
+):
     monkeypatch.setenv("HOLDFAST_PYTHON", sys.executable)
     assert [machine.python_environment(report) for _ in range(2)] == ["installed", "there"]
     (tmp_path / "requirements.txt").write_text("# changed\n")

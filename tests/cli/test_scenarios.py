@@ -1,4 +1,6 @@
-"""No Molecule scenario is silently skipped: a scenario runs only if it is named, and Molecule passes one that has no tests."""
+"""No Molecule scenario is silently skipped: a scenario runs only if it is named, and Molecule passes one that has no
+tests.
+"""
 
 import yaml
 from holdfast_cli.dev import proofs, tests

@@ -1,4 +1,7 @@
-"""`site` connects whenever ssh can, and otherwise reports the real cause. Uses a real sshd, and runs the suggested fixes."""
+"""`site` connects whenever ssh can, and otherwise reports the real cause.
+
+Uses a real sshd, and runs the suggested fixes.
+"""
 
 import os
 import shutil
@@ -23,19 +26,26 @@ def servers(tmp_path_factory):
 
 @pytest.fixture
 def connection(servers, tmp_path, monkeypatch):
-    """Connection settings for a1, with the authorized key, an empty agent and an empty config. ssh runs in the servers' namespace."""
+    """Connection settings for a1, with the authorized key, an empty agent and an empty config.
+
+    ssh runs in the servers' namespace.
+    """
     enter = f"nsenter --target={servers.host.holder.pid} --net"
     write_program(tmp_path / "ssh", f'#!/bin/sh\nexec {enter} {shutil.which("ssh")} "$@"\n')
     (tmp_path / "config").touch()
     for name in ("key", "key.pub"):
         shutil.copy(servers.home.parent / name, tmp_path)
-    (tmp_path / "known").write_text(f"[{ADDRESS}]:2222 {(servers.host.etc / 'ssh/ssh_host_ed25519_key.pub').read_text()}")
+    (tmp_path / "known").write_text(
+        f"[{ADDRESS}]:2222 {(servers.host.etc / 'ssh/ssh_host_ed25519_key.pub').read_text()}"
+    )
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setenv("SSH_AUTH_SOCK", str(tmp_path / "agent"))
     with subprocess.Popen(["ssh-agent", "-D", "-a", tmp_path / "agent"], stdout=subprocess.PIPE) as agent:
         agent.stdout.readline()
         arguments = f"-F {tmp_path}/config -o GlobalKnownHostsFile={tmp_path}/known"
-        yield ssh.Way("a1", ADDRESS, 2222, "root", str(tmp_path / "key"), arguments, over_ssh=True, by_sudo=True, checks_key=True)
+        yield ssh.Way(
+            "a1", ADDRESS, 2222, "root", str(tmp_path / "key"), arguments, over_ssh=True, by_sudo=True, checks_key=True
+        )
         agent.terminate()
 
 
@@ -45,7 +55,9 @@ def probe(connection):
 
 
 def run(command, **variables):
-    subprocess.run(command, shell=True, check=True, capture_output=True, stdin=subprocess.DEVNULL, env=os.environ | variables)
+    subprocess.run(
+        command, shell=True, check=True, capture_output=True, stdin=subprocess.DEVNULL, env=os.environ | variables
+    )
 
 
 def test_the_fix_for_a_world_readable_key_works(connection):
@@ -87,7 +99,9 @@ def test_the_fix_for_a_host_block_that_does_not_match_the_address_works(connecti
     (tmp_path / "config").write_text(f"Host a1\n  HostName {ADDRESS}\n  Port 2222\n")
     result = probe(replace(connection, port=0))
     assert "port" in result.wrong
-    (tmp_path / "config").write_text((tmp_path / "config").read_text().replace("Host a1", result.fix.rpartition(": ")[2]))
+    (tmp_path / "config").write_text(
+        (tmp_path / "config").read_text().replace("Host a1", result.fix.rpartition(": ")[2])
+    )
     assert probe(replace(connection, port=0)).wrong == ""
 
 
@@ -101,7 +115,11 @@ def test_a_config_that_discards_host_keys_is_reported(connection, tmp_path):
 
 @pytest.mark.parametrize(
     ("config", "reason"),
-    [("UseKeychain yes", "usekeychain"), ("ProxyJump 127.0.0.12:2223", "127.0.0.12 port 2223"), ("RemoteCommand tmux", "remote command")],
+    [
+        ("UseKeychain yes", "usekeychain"),
+        ("ProxyJump 127.0.0.12:2223", "127.0.0.12 port 2223"),
+        ("RemoteCommand tmux", "remote command"),
+    ],
 )
 def test_other_failures_show_the_ssh_error(connection, tmp_path, config, reason):
     (tmp_path / "config").write_text(f"Host {ADDRESS}\n  {config}\n")

@@ -26,7 +26,9 @@ def test_a_failure_is_shown_even_if_much_output_follows():
         "FAILED ../tests/zone_loss/test_zone_loss.py::test_other_zones_go_on_without_any_one[lab-b1] - AssertionError",
         "fatal: [lab-ops1]: FAILED! => {}",
     ]
-    shown = tests.why(["quiet", *failed, *["ok: [lab-a1]"] * 200, "Molecule executed 8 scenarios (1 failed)"]).splitlines()
+    shown = tests.why(
+        ["quiet", *failed, *["ok: [lab-a1]"] * 200, "Molecule executed 8 scenarios (1 failed)"]
+    ).splitlines()
     assert shown[:3] == failed
     assert shown[-1] == "Molecule executed 8 scenarios (1 failed)"
     assert len(shown) == 3 + 30, "only the last 30 other lines are shown"
@@ -53,7 +55,9 @@ def test_a_background_stage_can_fail_the_run_and_ends_before_timed_tests(tmp_pat
     alone = ["test", "-e", f"{tmp_path}/ended"]
     lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
     monkeypatch.setattr(tests, "ALONE", alone)
-    monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
+    monkeypatch.setattr(
+        tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]}
+    )
     assert tests.main(["integration", "lint"], "") == 1
     output = capsys.readouterr().out
     assert re.search(r"^passed: integration \d+ s; failed: lint", output, re.M) and "SCHED_IDLE" in output, output
@@ -62,12 +66,18 @@ def test_a_background_stage_can_fail_the_run_and_ends_before_timed_tests(tmp_pat
 def test_lint_and_simulation_run_in_parallel_with_molecule(tmp_path, monkeypatch, capsys):
     meet = "touch {}; timeout 60 sh -c 'until [ -e {} ]; do sleep 0.1; done'"
     pairs = [("molecule", "lint"), ("lint", "simulation"), ("simulation", "molecule")]
-    scripts = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
+    scripts = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(
+        ("unit", "integration"), "test ! -e lint"
+    )
     scripts["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
     monkeypatch.setattr(tests, "_prebuild_images", lambda: None)
-    monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {scripts.get(name, 'true')}"]] for name in tests.ALL})
+    monkeypatch.setattr(
+        tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {scripts.get(name, 'true')}"]] for name in tests.ALL}
+    )
     assert tests.main([], "") == 0
-    assert re.search(r"molecule \d+ s, simulation beside them, lint beside them; failed: nothing", capsys.readouterr().out)
+    assert re.search(
+        r"molecule \d+ s, simulation beside them, lint beside them; failed: nothing", capsys.readouterr().out
+    )
 
 
 def test_proof_groups_are_chosen_by_name():
@@ -83,11 +93,17 @@ def test_proof_groups_are_chosen_by_name():
 
 
 def test_every_test_that_the_default_run_omits_is_in_a_proof_group():
-    named = {word for group in proofs.GROUPS.values() for command in group.commands for word in command if "tests/" in word}
+    named = {
+        word for group in proofs.GROUPS.values() for command in group.commands for word in command if "tests/" in word
+    }
     named = {word for word in named if not word.startswith("-")}
     assert [word for word in named if not (paths.ROOT / word).exists()] == []
-    for file in (file for top in ("app/tests", "molecule/tests", "tests") for file in (paths.ROOT / top).rglob("test_*.py")):
-        if file.parent.name in ("proofs", "one_file", "upgrade") or re.search(r"pytest\.mark\.(long|first_is_enough)", file.read_text()):
+    for file in (
+        file for top in ("app/tests", "molecule/tests", "tests") for file in (paths.ROOT / top).rglob("test_*.py")
+    ):
+        if file.parent.name in ("proofs", "one_file", "upgrade") or re.search(
+            r"pytest\.mark\.(long|first_is_enough)", file.read_text()
+        ):
             assert any(file.is_relative_to(paths.ROOT / word) for word in named), file
 
 
@@ -95,12 +111,18 @@ def test_resume_repeats_only_groups_that_failed_or_whose_files_changed(tmp_path,
     fingerprints = dict.fromkeys(("edge", "acme", "year"), "old")
     monkeypatch.setattr(affected, "fingerprint", fingerprints.get)
     for name in fingerprints:
-        monkeypatch.setitem(tests.STAGES, f"proofs {name}", [["sh", "-c", f"cd {tmp_path}; echo {name} >> ran; test ! -e {name}.broken"]])
+        monkeypatch.setitem(
+            tests.STAGES,
+            f"proofs {name}",
+            [["sh", "-c", f"cd {tmp_path}; echo {name} >> ran; test ! -e {name}.broken"]],
+        )
 
     def run(*options):
         (tmp_path / "ran").write_text("")
         code = tests.main(["proofs", *options, *fingerprints], "")
-        table = dict(re.findall(rf"^\| (\w+) +\| {results.current_commit()} .*\| (\w+) +\|$", capsys.readouterr().out, re.M))
+        table = dict(
+            re.findall(rf"^\| (\w+) +\| {results.current_commit()} .*\| (\w+) +\|$", capsys.readouterr().out, re.M)
+        )
         return code, (tmp_path / "ran").read_text().split(), table
 
     passed = dict.fromkeys(fingerprints, "passed")

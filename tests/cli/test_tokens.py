@@ -47,9 +47,16 @@ def token(vault, *words: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.long
 def test_a_token_is_added_and_the_rest_of_the_vault_stays(vault):
-    new = succeeded(token(vault, "add", "billing", "--role", "write", "--prefix", "billing/", "--prefix", "é: #")).stdout.strip()
+    new = succeeded(
+        token(vault, "add", "billing", "--role", "write", "--prefix", "billing/", "--prefix", "é: #")
+    ).stdout.strip()
     text = VAULT.decrypt(vault.read_bytes()).decode()
-    added = {"name": "billing", "role": "write", "sha256": hashlib.sha256(new.encode()).hexdigest(), "prefixes": ["billing/", "é: #"]}
+    added = {
+        "name": "billing",
+        "role": "write",
+        "sha256": hashlib.sha256(new.encode()).hexdigest(),
+        "prefixes": ["billing/", "é: #"],
+    }
     assert yaml.safe_load(text)["vault_app_api_tokens"][-1] == added and new not in text
     assert "".join(line for line in text.splitlines(keepends=True) if "billing" not in line) == BY_HAND
 
@@ -57,7 +64,12 @@ def test_a_token_is_added_and_the_rest_of_the_vault_stays(vault):
 @pytest.mark.long
 def test_a_revoked_token_is_no_longer_listed(vault):
     succeeded(token(vault, "revoke", "legacy"))
-    assert [line.split()[0] for line in succeeded(token(vault, "list")).stdout.splitlines()[1:]] == ["read", "write", "admin", "runbooks"]
+    assert [line.split()[0] for line in succeeded(token(vault, "list")).stdout.splitlines()[1:]] == [
+        "read",
+        "write",
+        "admin",
+        "runbooks",
+    ]
     assert b"# ticket 4711" in VAULT.decrypt(vault.read_bytes())
 
 
@@ -74,7 +86,9 @@ REFUSED = [
 ]
 
 
-@pytest.mark.parametrize("words", ["revoke runbooks", *(pytest.param(words, marks=pytest.mark.long) for words in REFUSED)])
+@pytest.mark.parametrize(
+    "words", ["revoke runbooks", *(pytest.param(words, marks=pytest.mark.long) for words in REFUSED)]
+)
 def test_a_refusal_changes_nothing(vault, words):
     before = vault.read_bytes()
     done = token(vault, *words.split())
@@ -109,7 +123,9 @@ def test_revoke_works_with_a_directory_store(vault):
     listed.parent.mkdir()
     listed.write_text(json.dumps(yaml.safe_load(BY_HAND)["vault_app_api_tokens"]))
     store = {"rotation_store": str(listed.parent), "rotation_names": {"app_api_tokens": listed.name}}
-    vault.write_text(json.dumps(store | {"app_api_tokens": f"{{{{ lookup('ansible.builtin.file', '{listed}') | from_json }}}}"}))
+    vault.write_text(
+        json.dumps(store | {"app_api_tokens": f"{{{{ lookup('ansible.builtin.file', '{listed}') | from_json }}}}"})
+    )
     succeeded(token(vault, "revoke", "legacy"))
     assert "legacy" not in listed.read_text() and len(json.loads(listed.read_text())) == 4
 

@@ -1,4 +1,7 @@
-"""`holdfast-deploy upkeep`: the order of its steps and its exit codes. The proof group `upkeep` runs the steps on hosts."""
+"""`holdfast-deploy upkeep`: the order of its steps and its exit codes.
+
+The proof group `upkeep` runs the steps on hosts.
+"""
 
 import signal
 import subprocess
@@ -27,12 +30,16 @@ def start(place, failing, failure="exit 2"):
     return subprocess.Popen(command, cwd=ROOT / "cli", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
-@pytest.mark.parametrize(("failing", "code"), [("health", 3), ("images", 4), ("run", 5), ("site", 6), ("verify", 7), (None, 0)])
+@pytest.mark.parametrize(
+    ("failing", "code"), [("health", 3), ("images", 4), ("run", 5), ("site", 6), ("verify", 7), (None, 0)]
+)
 def test_upkeep_stops_at_the_first_failure(tmp_path, failing, code):
     process = start(tmp_path, failing)
     output, _ = process.communicate("yes\n")
     assert process.returncode == code
-    assert [line[4:] for line in output.splitlines() if line.startswith("ran ")] == ORDER[: ORDER.index(failing) + 1 if failing else None]
+    assert [line[4:] for line in output.splitlines() if line.startswith("ran ")] == ORDER[
+        : ORDER.index(failing) + 1 if failing else None
+    ]
 
 
 def test_sigterm_ends_the_running_step_and_starts_no_other(tmp_path):

@@ -1,4 +1,7 @@
-"""Reading and writing the vault, and finding revoked tokens in its history. Uses real encryption and real Git repositories."""
+"""Reading and writing the vault, and finding revoked tokens in its history.
+
+Uses real encryption and real Git repositories.
+"""
 
 import contextlib
 import hashlib
@@ -22,15 +25,21 @@ def inline(name, key):
 
 
 @pytest.mark.parametrize("content", [PROD.encrypt(b"a: 1\n"), inline("a", PROD)], ids=["whole", "inline"])
-@pytest.mark.parametrize("keys", [[DEV, PROD], [Key(PROD.password)], [Key(DEV.password, "prod"), Key(PROD.password, "dev")]])
+@pytest.mark.parametrize(
+    "keys", [[DEV, PROD], [Key(PROD.password)], [Key(DEV.password, "prod"), Key(PROD.password, "dev")]]
+)
 def test_the_password_the_id_and_a_symlink_survive_a_write(tmp_path, content, keys):
     (target := tmp_path / "target").write_bytes(content)
     (link := tmp_path / "vault.yml").symlink_to(target)
     Vault(link, keys).write("b: 2\n")
-    assert target.read_bytes().startswith(b"$ANSIBLE_VAULT;1.2;AES256;prod\n") and Vault(target, [PROD]).text == "b: 2\n"
+    assert (
+        target.read_bytes().startswith(b"$ANSIBLE_VAULT;1.2;AES256;prod\n") and Vault(target, [PROD]).text == "b: 2\n"
+    )
 
 
-@pytest.mark.parametrize("content", [b"", b"a: 1\n", inline("a", DEV) + inline("b", PROD), PROD.encrypt(b"a: 1")[:-8]], ids=range(4))
+@pytest.mark.parametrize(
+    "content", [b"", b"a: 1\n", inline("a", DEV) + inline("b", PROD), PROD.encrypt(b"a: 1")[:-8]], ids=range(4)
+)
 def test_an_ambiguous_password_or_a_truncated_vault_is_refused(tmp_path, content):
     (file := tmp_path / "vault.yml").write_bytes(content)
     with pytest.raises(Problem):
@@ -66,7 +75,10 @@ def revoked(inventory, key=PROD):
 
 @pytest.fixture
 def team(tmp_path):
-    """Anna's and Ben's inventories, each a subdirectory of a clone. Anna has revoked the token `old`, and Ben has added `shop`."""
+    """Anna's and Ben's inventories, each a subdirectory of a clone.
+
+    Anna has revoked the token `old`, and Ben has added `shop`.
+    """
     store(anna := tmp_path / "anna/prod", "kept", "old")
     ben = clone(anna.parent, tmp_path / "Ben's clone") / "prod"
     store(anna, "kept")

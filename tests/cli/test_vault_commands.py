@@ -1,4 +1,6 @@
-"""Every command that uses the vault, on an inventory from `init` whose operator also has another environment's password."""
+"""Every command that uses the vault, on an inventory from `init` whose operator also has another environment's
+password.
+"""
 
 import contextlib
 import os
@@ -50,7 +52,9 @@ def environment(home):
 
 def run(home, *words, program=DEPLOY):
     command = [program, *words, "-i", "prod"]
-    return subprocess.run(command, cwd=home, env=environment(home) | BOTH, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return subprocess.run(
+        command, cwd=home, env=environment(home) | BOTH, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
 
 
 def play(home, file, *options):
@@ -81,10 +85,15 @@ def test_a_vault_write_error_is_shown_despite_no_log(home):
 
 @pytest.mark.long
 def test_a_prompted_password_is_asked_for_once(home):
-    for command in ([ROOT / ".venv/bin/ansible-playbook", "rotate.yml"], [DEPLOY, "token", "add", "shop", "--role=read"]):
+    for command in (
+        [ROOT / ".venv/bin/ansible-playbook", "rotate.yml"],
+        [DEPLOY, "token", "add", "shop", "--role=read"],
+    ):
         terminal, theirs = pty.openpty()
         words, output = ["setsid", "--ctty", *command, "-i", "prod", "-J"], b""
-        with subprocess.Popen(words, cwd=home, env=environment(home), stdin=theirs, stdout=theirs, stderr=theirs) as process:
+        with subprocess.Popen(
+            words, cwd=home, env=environment(home), stdin=theirs, stdout=theirs, stderr=theirs
+        ) as process:
             os.close(theirs)
             with contextlib.suppress(OSError):  # reading fails once the command has exited
                 while chunk := os.read(terminal, 4096):
@@ -98,7 +107,10 @@ def test_a_prompted_password_is_asked_for_once(home):
 @pytest.mark.long
 def test_the_kit_and_the_inventorys_backup_use_the_vaults_password(home):
     succeeded(run(home, "secrets"))
-    message = "msg={{ lookup('recovery_kit', 'kit').vault_password is search('prod') }},{{ lookup('recovery_kit', 'archive') }}"
+    message = (
+        "msg={{ lookup('recovery_kit', 'kit').vault_password is search('prod') }},{{ lookup('recovery_kit', "
+        "'archive') }}"
+    )
     options = [f"--playbook-dir={ROOT}/playbooks", "-ebackup_repository=sftp:127.0.0.1:/b", "-mdebug", "-a", message]
     output = succeeded(run(home, "operations", *options, program=ROOT / ".venv/bin/ansible")).stdout
     in_kit, archive = yaml.safe_load(output.partition("=>")[2])["msg"].split(",")

@@ -50,14 +50,24 @@ def test_unknown_host_keys_need_confirmation(servers_with_bucket):
     assert not servers.known.exists()
     code, output = servers.site(typed={"(yes/no)": "no"})
     fingerprint = servers.host.run("ssh-keygen", "-lf", "/etc/ssh/ssh_host_ed25519_key.pub").stdout.split()[1]
-    assert code == 4 and output.count(fingerprint) == 3 and output.count("(yes/no)") == 1 and "--accept-host-keys" in output, output
+    assert (
+        code == 4
+        and output.count(fingerprint) == 3
+        and output.count("(yes/no)") == 1
+        and "--accept-host-keys" in output
+    ), output
     assert not servers.known.exists() and not (servers.home / ".holdfast-vault-password").exists()
 
 
 def test_the_first_run_prompts_generates_secrets_and_reaches_preflight(servers_with_bucket):
     """The second run neither prompts nor generates anything."""
     servers = servers_with_bucket
-    typed = {"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part", "PagerDuty": "routing0123"}
+    typed = {
+        "(yes/no)": "yes",
+        "key ID": "AKEYOFOURS",
+        "secret access key": "its+secret/part",
+        "PagerDuty": "routing0123",
+    }
     code, output = servers.site("-e", NO_ADMINS, typed=typed)
     assert code == 2 and "firewall_admin_networks is empty" in output, output
     assert "no standby" in output and "Generate the secrets" in output, output
@@ -72,10 +82,18 @@ def test_the_first_run_prompts_generates_secrets_and_reaches_preflight(servers_w
     vault = yaml.safe_load(opener.decrypt((servers.inventory / "group_vars/all/vault.yml").read_bytes()))
     assert (vault["vault_backup_s3_key_id"], vault["vault_backup_s3_secret_key"]) == ("AKEYOFOURS", "its+secret/part")
     assert vault["vault_alerts_pagerduty_key"] == "routing0123" and "monitoring_receivers" not in output
-    before = servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text()
+    before = (
+        servers.known.read_text(),
+        password.read_text(),
+        (servers.inventory / "group_vars/all/vault.yml").read_text(),
+    )
     code, output = servers.site("-e", NO_ADMINS)
     assert code == 2 and "firewall_admin_networks is empty" in output and "Generate the secrets" not in output, output
-    assert before == (servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text())
+    assert before == (
+        servers.known.read_text(),
+        password.read_text(),
+        (servers.inventory / "group_vars/all/vault.yml").read_text(),
+    )
 
 
 def test_a_changed_host_key_is_never_accepted(servers):
@@ -91,7 +109,9 @@ def test_a_changed_host_key_is_never_accepted(servers):
     assert code == 4 and output.count("host key has changed") == 2, output
     assert '-R "[127.0.0.12]:2222"' in output.replace("'", '"') and "2 of 3 hosts" in output, output
     after = servers.known.read_text()
-    assert after.startswith(before) and [line.split()[0] for line in after[len(before) :].splitlines()] == ["[127.0.0.13]:2222"]
+    assert after.startswith(before) and [line.split()[0] for line in after[len(before) :].splitlines()] == [
+        "[127.0.0.13]:2222"
+    ]
 
 
 def test_problems_of_all_hosts_are_reported_together(servers):
@@ -100,14 +120,20 @@ def test_problems_of_all_hosts_are_reported_together(servers):
     servers.system("ubuntu", 24)
     code, output = servers.site("--accept-host-keys")
     assert code == 4 and "3 of 3 hosts" in output, output
-    for host, wrong in {"a1": "runs ubuntu 24", "b1": "rejected the login", "c1": "does not answer: ssh: connect to host"}.items():
+    for host, wrong in {
+        "a1": "runs ubuntu 24",
+        "b1": "rejected the login",
+        "c1": "does not answer: ssh: connect to host",
+    }.items():
         assert re.search(rf"^ *{host} +{wrong}", output, re.M), output
     assert not (servers.inventory / "group_vars").exists()
 
 
 def test_topology_and_capacity_problems_are_shown_in_one_table(servers):
     """The servers share a network namespace, in which sshd already uses port 2222."""
-    servers.edit("zone: c, node_number: 3}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}")
+    servers.edit(
+        "zone: c, node_number: 3}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}"
+    )
     servers.edit("zone: a,", f"zone: a, redis_node_maxmemory_bytes: {1 << 50},")
     servers.edit("zone: b, node_number: 2", "zone: b")
     code, output = servers.site("--accept-host-keys")
@@ -128,14 +154,20 @@ def behind_nat(servers):
     """Put b1 behind NAT: it is reached at 192.0.2.12, but its interface has 10.0.0.12."""
     servers.edit("127.0.0.12", "192.0.2.12")
     nat = "table ip t { chain c { type nat hook output priority -100; ip daddr 192.0.2.12 dnat to 10.0.0.12; }; }"
-    succeeded(servers.host.run("sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.0/24 dev lo; nft '{nat}'"))
+    succeeded(
+        servers.host.run(
+            "sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.0/24 dev lo; nft '{nat}'"
+        )
+    )
 
 
 def test_a_nat_address_is_refused_as_the_hosts_interface_address(servers):
     """Checked by `site` itself, and by preflight for operators who run Ansible directly."""
     behind_nat(servers)
     code, output = servers.site("--accept-host-keys")
-    assert code == 2 and re.search(r"^ *b1 .*192\.0\.2\.12.* 10\.0\.0\.12 ", output, re.M) and "1 of 3 hosts" in output, output
+    assert (
+        code == 2 and re.search(r"^ *b1 .*192\.0\.2\.12.* 10\.0\.0\.12 ", output, re.M) and "1 of 3 hosts" in output
+    ), output
     add_vault(servers.inventory)
     code, output = servers.site("--limit", "b1", "-e", "firewall_ssh_port=2222")
     assert code == 2 and re.search(r"fatal: \[b1\].*192\.0\.2\.12.* 10\.0\.0\.12", output), output
@@ -149,7 +181,9 @@ def test_preflight_verifies_the_public_address_and_then_reports_a_blocked_port(s
     rule = "ip daddr 10.0.0.12 tcp dport 9101 reject with icmp type admin-prohibited"
     succeeded(servers.host.run("nft", f"table ip t {{ chain f {{ type filter hook input priority 0; {rule}; }}; }}"))
     code, output = servers.site("--accept-host-keys", "-e", "firewall_ssh_port=2222")
-    assert code == 2 and re.search(r"a1 cannot reach 10\.0\.0\.12:9101 \(exporters on b1\)\.", " ".join(output.split())), output
+    assert code == 2 and re.search(
+        r"a1 cannot reach 10\.0\.0\.12:9101 \(exporters on b1\)\.", " ".join(output.split())
+    ), output
     [*_, log] = sorted((servers.home / "holdfast-mine/log").iterdir())
     assert "each public address leads to its host" in log.read_text() and "cannot verify" not in log.read_text()
 
@@ -161,7 +195,9 @@ def test_a_public_address_that_leads_to_another_machine_is_refused(servers):
     add_vault(servers.inventory)
     key = servers.home / "other"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
-    other = servers.host.start(shutil.which("sshd", path=PATH), "-D", "-e", "-f/dev/null", "-p2200", f"-h{key}", "-oPidFile=none")
+    other = servers.host.start(
+        shutil.which("sshd", path=PATH), "-D", "-e", "-f/dev/null", "-p2200", f"-h{key}", "-oPidFile=none"
+    )
     try:
         assert "listening" in other.stderr.readline()
         succeeded(servers.host.run("nft", "add rule ip t c ip daddr 192.0.2.99 tcp dport 2222 dnat to 10.0.0.12:2200"))
@@ -191,11 +227,15 @@ def test_the_sudo_password_is_prompted_for_and_verified(servers_with_sudo):
 
 @pytest.mark.long
 def test_the_sudo_password_is_prompted_for_once(servers_with_sudo):
-    code, output = servers_with_sudo.site("--accept-host-keys", "-e", NO_ADMINS, typed={"sudo password for a1, b1, c1:": "right one"})
+    code, output = servers_with_sudo.site(
+        "--accept-host-keys", "-e", NO_ADMINS, typed={"sudo password for a1, b1, c1:": "right one"}
+    )
     assert code == 2 and "firewall_admin_networks is empty" in output and "right one" not in output, output
 
 
-@pytest.mark.parametrize("words", ["--check", "-v", "--diff -i mine", "-i mine --list-tasks", "--limit a1", "--tags edge", "-K", "-i"])
+@pytest.mark.parametrize(
+    "words", ["--check", "-v", "--diff -i mine", "-i mine --list-tasks", "--limit a1", "--tags edge", "-K", "-i"]
+)
 def test_other_options_fall_back_to_plain_ansible_playbook(words, monkeypatch):
     monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
     assert site.understood(words.split()) is None

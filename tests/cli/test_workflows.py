@@ -15,7 +15,9 @@ WORKFLOW = ROOT / ".github/workflows/test.yml"
 PROOFS = [[f"proofs {name}"] for name in proofs.GROUPS]
 
 
-@pytest.mark.parametrize(("event", "stages"), [("pull_request", [tests.FAST]), ("push", [tests.ALL]), ("schedule", PROOFS)])
+@pytest.mark.parametrize(
+    ("event", "stages"), [("pull_request", [tests.FAST]), ("push", [tests.ALL]), ("schedule", PROOFS)]
+)
 def test_each_event_runs_its_stages(tmp_path, event, stages):
     script = yaml.safe_load(WORKFLOW.read_text())["jobs"]["choose"]["steps"][-1]["run"]
     env = os.environ | {"GITHUB_EVENT_NAME": event, "GITHUB_OUTPUT": str(tmp_path / "output")}

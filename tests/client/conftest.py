@@ -27,9 +27,19 @@ from tests.support.waiting import wait_for
 class Service(Cluster):
     def serve(self) -> None:
         tokens = self.secrets / "api_tokens"
-        team = {"name": "team", "role": "write", "sha256": hashlib.sha256(b"team").hexdigest(), "prefixes": ["a/", "c/"]}
+        team = {
+            "name": "team",
+            "role": "write",
+            "sha256": hashlib.sha256(b"team").hexdigest(),
+            "prefixes": ["a/", "c/"],
+        }
         limited = [
-            {"name": name, "role": "write", "sha256": hashlib.sha256(name.encode()).hexdigest(), "rate_limit": "20 per day"}
+            {
+                "name": name,
+                "role": "write",
+                "sha256": hashlib.sha256(name.encode()).hexdigest(),
+                "rate_limit": "20 per day",
+            }
             for name in ("locker", "importer", "waiter")
         ]
         tokens.write_text(json.dumps([*json.loads(tokens.read_text()), team, *limited]))

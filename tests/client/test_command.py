@@ -59,13 +59,24 @@ def test_a_failed_export_leaves_the_previous_file(service, tmp_path):
 
 def test_the_last_record_wins_and_expired_and_existing_keys_are_left_alone(service):
     records = [{"key": "order/k", "value": str(number)} for number in range(30)]
-    succeeded(service.command("import", "-", stdin=lines(*records, {"key": "order/old", "value": "v", "expires": 1e12})))
-    succeeded(service.command("import", "-", "--keep-existing", stdin=lines(records[0], {"key": "order/new", "value": "v", "ttl": 600})))
-    assert [(entry.key, entry.value) for entry in service.client().list("order/", values=True)] == [("order/k", b"29"), ("order/new", b"v")]
+    succeeded(
+        service.command("import", "-", stdin=lines(*records, {"key": "order/old", "value": "v", "expires": 1e12}))
+    )
+    succeeded(
+        service.command(
+            "import", "-", "--keep-existing", stdin=lines(records[0], {"key": "order/new", "value": "v", "ttl": 600})
+        )
+    )
+    assert [(entry.key, entry.value) for entry in service.client().list("order/", values=True)] == [
+        ("order/k", b"29"),
+        ("order/new", b"v"),
+    ]
 
 
 def test_an_import_that_is_refused_names_everything_that_it_wrote(service):
-    outside = service.command("import", "-", stdin=lines({"key": "a/0", "value": ""}, {"key": "d/0", "value": ""}), token="team")
+    outside = service.command(
+        "import", "-", stdin=lines({"key": "a/0", "value": ""}, {"key": "d/0", "value": ""}), token="team"
+    )
     assert outside.returncode == 3 and keys(service, "a/") == []
 
     names = ["a/1", "a/2", "b/1", *(f"c/{number:02}" for number in range(60))]
@@ -149,7 +160,9 @@ def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
 
     def peak_mb(*words) -> float:
         started = time.monotonic()
-        done = subprocess.run([sys.executable, MEASURED, *words], env=service.environment(), stdout=subprocess.PIPE, check=True)
+        done = subprocess.run(
+            [sys.executable, MEASURED, *words], env=service.environment(), stdout=subprocess.PIPE, check=True
+        )
         print(f"{words[0]}: {int(done.stdout) / 1024:.0f} MB, {time.monotonic() - started:.0f} s")
         return int(done.stdout) / 1024
 
@@ -162,7 +175,9 @@ def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
 
     prefix, given, back = f"trip{size}/", tmp_path / "given.jsonl", tmp_path / "back.jsonl"
     with given.open("wb") as file:
-        file.writelines(lines({"key": f"{prefix}{number:07}", "value": str(number).ljust(size, "x")}) for number in range(count))
+        file.writelines(
+            lines({"key": f"{prefix}{number:07}", "value": str(number).ljust(size, "x")}) for number in range(count)
+        )
     idle = peak_mb("export", back, "--prefix", prefix)
     assert peak_mb("import", given) < idle + 20
     assert peak_mb("export", back, "--prefix", prefix) < idle + 20

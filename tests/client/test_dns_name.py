@@ -1,4 +1,6 @@
-"""The client with one DNS name, against TLS servers on loopback that fail in various ways and never close a connection after an error."""
+"""The client with one DNS name, against TLS servers on loopback that fail in various ways and never close a connection
+after an error.
+"""
 
 import contextlib
 import os
@@ -28,7 +30,10 @@ RESPONSES = {
 
 
 class Handler(BaseHTTPRequestHandler):
-    """A fake edge whose behaviour depends on `server.state`. A request for the key `held` waits for `server.release`."""
+    """A fake edge whose behaviour depends on `server.state`.
+
+    A request for the key `held` waits for `server.release`.
+    """
 
     protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
 
@@ -71,7 +76,12 @@ class Network:
         host = next(self.hosts)
         edge = self.cleanup.enter_context(ThreadingHTTPServer((host, 0), Handler, bind_and_activate=False))
         edge.socket.bind((host, 0))
-        edge.server_address, edge.state, edge.requests, edge.release = edge.socket.getsockname(), state, [], threading.Event()
+        edge.server_address, edge.state, edge.requests, edge.release = (
+            edge.socket.getsockname(),
+            state,
+            [],
+            threading.Event(),
+        )
         self.records.append(edge)
         if state == "blackholed":  # Linux drops connection attempts while the backlog is full
             edge.socket.listen(0)
@@ -121,7 +131,9 @@ def test_a_write_that_was_not_applied_goes_to_the_next_address(network, monkeypa
     assert len(healthy.requests) == 1
 
 
-@pytest.mark.parametrize("fault", ["timed out", "reset", "garbage", "foreign", pytest.param("silent", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    "fault", ["timed out", "reset", "garbage", "foreign", pytest.param("silent", marks=pytest.mark.long)]
+)
 def test_a_write_that_was_sent_is_not_repeated_and_the_next_one_avoids_the_address(network, fault):
     faulty, healthy, client = network.add(fault), network.add(), network.client()
     with pytest.raises(Refused if fault == "foreign" else OutcomeUnknown):

@@ -7,7 +7,11 @@ import json
 import pytest
 from holdfast_client import Entry, export_file
 
-ENTRIES = [Entry("é/1", "a\r\n\u2028😀".encode(), "1"), Entry("k]", b"\xff\0", "2", 1_800_000_000_000), Entry("z", b"", "3")]
+ENTRIES = [
+    Entry("é/1", "a\r\n\u2028😀".encode(), "1"),
+    Entry("k]", b"\xff\0", "2", 1_800_000_000_000),
+    Entry("z", b"", "3"),
+]
 
 
 def exported() -> str:

@@ -97,12 +97,16 @@ def primaries(tmp_path_factory):
         nodes = []
         for slots in ((0, 5460), (5461, 10922), (10923, 16383)):
             bus = str(free_port())
-            node = stack.enter_context(running_node(tmp_path_factory.mktemp("primary"), "--cluster-enabled", "yes", "--cluster-port", bus))
+            node = stack.enter_context(
+                running_node(tmp_path_factory.mktemp("primary"), "--cluster-enabled", "yes", "--cluster-port", bus)
+            )
             node.execute_command("CLUSTER", "ADDSLOTSRANGE", *slots)
             for other in nodes:
                 other.execute_command("CLUSTER", "MEET", "127.0.0.1", port_of(node), bus)
             nodes.append(node)
-        wait_for("the cluster forms", lambda: all(b"state:ok" in node.execute_command("CLUSTER", "INFO") for node in nodes))
+        wait_for(
+            "the cluster forms", lambda: all(b"state:ok" in node.execute_command("CLUSTER", "INFO") for node in nodes)
+        )
         for node, tag in zip(nodes, "bca", strict=True):  # each hash tag maps to that node's slot range
             node.mset({f"{prefix}/{{{tag}}}": tag for prefix in ("whole", "part", "moving")})
         yield nodes
@@ -125,7 +129,9 @@ def test_part_of_a_cluster_is_imported_only_on_request(command, primaries, permi
 def test_resharding_fails_an_import_even_if_it_starts_halfway(command, primaries):
     url = f"redis://127.0.0.1:{port_of(primaries[0])}"
     next(records := redis_source.read(url, "moving/", False, print))
-    primaries[1].execute_command("CLUSTER", "SETSLOT", 6000, "MIGRATING", primaries[2].execute_command("CLUSTER", "MYID"))
+    primaries[1].execute_command(
+        "CLUSTER", "SETSLOT", 6000, "MIGRATING", primaries[2].execute_command("CLUSTER", "MYID")
+    )
     try:
         assert command(f"import {url} --prefix moving/").code == 2 and not command("list moving/").out
         with pytest.raises(export_file.BadFile):

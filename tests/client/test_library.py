@@ -172,9 +172,17 @@ def test_a_key_that_a_proxy_changes_is_refused(service, lossy):
 @pytest.mark.long
 def test_the_client_installs_and_runs_without_dependencies(service, tmp_path):
     pip = [sys.executable, "-m", "pip", "-q"]
-    succeeded(subprocess.run([*pip, "wheel", "--no-build-isolation", "-w", tmp_path, ROOT / "client"], capture_output=True, text=True))
+    succeeded(
+        subprocess.run(
+            [*pip, "wheel", "--no-build-isolation", "-w", tmp_path, ROOT / "client"], capture_output=True, text=True
+        )
+    )
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
     subprocess.run([*pip, "--python", tmp_path / "venv", "install", "--no-index", *tmp_path.glob("*.whl")], check=True)
     env = service.environment() | {"PYTHONPATH": ""}
-    succeeded(subprocess.run([tmp_path / "venv/bin/holdfast-client", "put", "installed", "yes"], env=env, capture_output=True, text=True))
+    succeeded(
+        subprocess.run(
+            [tmp_path / "venv/bin/holdfast-client", "put", "installed", "yes"], env=env, capture_output=True, text=True
+        )
+    )
     assert service.client().get("installed").value == b"yes"

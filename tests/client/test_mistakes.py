@@ -31,7 +31,14 @@ def test_keys_and_versions_can_be_bytes(service):
 def test_a_listing_starts_at_none_and_takes_a_prefix_by_its_text(service):
     client = service.client()
     client.put("2026/report", "v")
-    for prefix in ("2026", b"2026", bytearray(b"2026"), 2026, PurePosixPath("2026"), enum.Enum("Year", {"A": "2026"}, type=str).A):
+    for prefix in (
+        "2026",
+        b"2026",
+        bytearray(b"2026"),
+        2026,
+        PurePosixPath("2026"),
+        enum.Enum("Year", {"A": "2026"}, type=str).A,
+    ):
         assert [entry.key for entry in client.page(prefix, None)[0]] == ["2026/report"]
 
 
@@ -41,7 +48,9 @@ def test_a_duration_need_not_be_a_float(service, duration):
     client.put("duration/put", "v", ttl=duration)
     client.update("duration/update", lambda _: "v", ttl=duration)
     with client.lock("duration/lock", duration, duration, poll=duration):
-        assert [entry.expires / 1000 - time.time() for entry in client.list("duration/")] == pytest.approx([86400] * 3, abs=60)
+        assert [entry.expires / 1000 - time.time() for entry in client.list("duration/")] == pytest.approx(
+            [86400] * 3, abs=60
+        )
 
 
 def test_true_as_a_duration_logs_a_warning(service, caplog):
@@ -93,7 +102,10 @@ def test_https_to_a_plain_service_fails_promptly_and_suggests_the_url(service, c
 
 @pytest.fixture
 def start_tls(lossy, tmp_path):
-    """Makes the proxy require TLS, and returns its CA file. Plain requests get `refusal`: nothing from an edge, a 400 from nginx."""
+    """Makes the proxy require TLS, and returns its CA file.
+
+    Plain requests get `refusal`: nothing from an edge, a 400 from nginx.
+    """
 
     def start(refusal=b""):
         def finish_request(connection, address):
@@ -119,9 +131,15 @@ def start_tls(lossy, tmp_path):
     [(b"", Unavailable, OutcomeUnknown), (b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n", Refused, Refused)],
     ids=["closed", "400"],
 )
-def test_http_to_a_tls_server_fails_promptly_and_suggests_the_url(service, lossy, start_tls, refusal, read_error, write_error):
+def test_http_to_a_tls_server_fails_promptly_and_suggests_the_url(
+    service, lossy, start_tls, refusal, read_error, write_error
+):
     ca_file, client, started = start_tls(refusal), service.client(lossy.url), time.monotonic()
-    for call, error in [(client.delete, write_error), (client.get, read_error), (lambda key: client.lock(key, 60).acquire(), write_error)]:
+    for call, error in [
+        (client.delete, write_error),
+        (client.get, read_error),
+        (lambda key: client.lock(key, 60).acquire(), write_error),
+    ]:
         with pytest.raises(error) as failed:
             call("scheme")
         assert failed.value.code == "scheme" and time.monotonic() - started < 30

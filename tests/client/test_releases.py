@@ -1,6 +1,7 @@
 """Runs each release's own client tests, taken from Git, against the current client and service.
 
-A failure means that a program written for that release may break. Fix the client, or list the difference here and in docs/upgrading.md.
+A failure means that a program written for that release may break. Fix the client, or list the difference here and in
+docs/upgrading.md.
 """
 
 import os
@@ -35,7 +36,10 @@ RELEASES: dict[str, list[Difference]] = {
             "test_simulated_faults.py",
             "LockLost, LockTimeout, OutcomeUnknown, RateLimited}",
             "LockLost, __import__('holdfast_client').LockBusy, OutcomeUnknown, RateLimited}",
-            "The test compares exact types. A busy lock now raises LockBusy, a subclass of LockTimeout, to tell it from an outage.",
+            (
+                "The test compares exact types. "
+                "A busy lock now raises LockBusy, a subclass of LockTimeout, to tell it from an outage."
+            ),
         ),
     ],
 }
@@ -59,7 +63,19 @@ def run_tests(release: str, place: Path, *arguments: str) -> subprocess.Complete
         assert text.count(difference.old) == 1, difference
         (place / difference.file).write_text(text.replace(difference.old, difference.new))
         print(f"Intended difference from {release}: {difference.reason}")
-    command = [sys.executable, "-m", "pytest", "-q", "-c", ROOT / "pyproject.toml", "--rootdir", place, "--confcutdir", place, place]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-q",
+        "-c",
+        ROOT / "pyproject.toml",
+        "--rootdir",
+        place,
+        "--confcutdir",
+        place,
+        place,
+    ]
     env = os.environ | {"CLIENT_KEYS": KEYS, "PYTEST_ADDOPTS": "", "HOLDFAST_REQUIRE_PROGRAMS": "1"}
     done = subprocess.run([*command, *arguments], cwd=place, env=env, capture_output=True, text=True)
     print(done.stdout.strip().rpartition("\n")[2])

@@ -37,7 +37,9 @@ def contend_for_a_lock(world):
                 world.sleep(world.random.uniform(0, 1.5 * ttl))
                 call = world.call(step)
             if call.result is None:
-                assert not any(grant.ended < created < call.started for created, _ in world.key.creations), "broken lease"
+                assert not any(grant.ended < created < call.started for created, _ in world.key.creations), (
+                    "broken lease"
+                )
 
     world.run(actor, actor, actor)
     assert grants == sorted(set(grants))
@@ -47,11 +49,15 @@ def contend_for_a_lock(world):
 def increment_a_counter(world):
     def actor():
         for _ in range(4):
-            world.call(world.client(timeout=world.random.choice([1, 8, 60])).update, "k", lambda old: str(int(old or 0) + 1))
+            world.call(
+                world.client(timeout=world.random.choice([1, 8, 60])).update, "k", lambda old: str(int(old or 0) + 1)
+            )
 
     world.run(actor, actor, actor)
     check_errors(world)
-    assert all(call.writes in ((1,) if isinstance(call.result, bytes) else (0, 1)) for call in world.calls), "not applied once"
+    assert all(call.writes in ((1,) if isinstance(call.result, bytes) else (0, 1)) for call in world.calls), (
+        "not applied once"
+    )
     assert int(world.key.value or 0) == sum(call.writes for call in world.calls)
 
 
@@ -106,7 +112,11 @@ def test_acquire_times_out_after_its_wait_during_an_outage(monkeypatch, fault, c
     world = World(monkeypatch)
     world.fault = lambda: fault
     world.run(lambda: world.call(world.client().lock("k", ttl=30, wait=10).acquire))
-    assert isinstance(world.calls[0].result, LockTimeout) and isinstance(world.calls[0].result, cause) and 9 <= world.now < 11
+    assert (
+        isinstance(world.calls[0].result, LockTimeout)
+        and isinstance(world.calls[0].result, cause)
+        and 9 <= world.now < 11
+    )
 
 
 def test_acquire_keeps_waiting_until_a_rate_limit_ends(monkeypatch):

@@ -13,7 +13,17 @@ from typing import Any
 
 import pytest
 from greenlet import getcurrent, greenlet
-from holdfast_client import Client, HoldfastError, OutcomeUnknown, Unavailable, client, endpoint, lock, transport, waiting
+from holdfast_client import (
+    Client,
+    HoldfastError,
+    OutcomeUnknown,
+    Unavailable,
+    client,
+    endpoint,
+    lock,
+    transport,
+    waiting,
+)
 
 FAULTS = ("refused", "503", "429", "504", "lost request", "late request", "lost response", "late response")
 
@@ -47,7 +57,10 @@ def response(status: int, body: bytes | dict[str, Any], headers: Mapping[str, st
 
 
 class World:
-    """The simulation: a virtual clock, a scheduler, the network and one key. `fault()` chooses what happens to each request."""
+    """The simulation: a virtual clock, a scheduler, the network and one key.
+
+    `fault()` chooses what happens to each request.
+    """
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, seed: int = 0, fault_rate: float = 0.0) -> None:
         self.random, self.now, self.key, self.requests = random.Random(seed), 0.0, Key(), 0
@@ -94,14 +107,18 @@ class World:
     def _schedule(self, seconds: float, event: Callable[[], object]) -> None:
         heapq.heappush(self._events, (self.now + seconds, next(self._numbers), event))
 
-    def _send(self, method: str, target: str, body: bytes, headers: Mapping[str, str], *timeouts: float) -> endpoint.Response:
+    def _send(
+        self, method: str, target: str, body: bytes, headers: Mapping[str, str], *timeouts: float
+    ) -> endpoint.Response:
         fault, call, responses = self.fault(), self._current[getcurrent()], []
         self.requests += 1
         self.sleep(0.001)
         if fault == "refused":
             raise Unavailable(fault)
         if fault in ("503", "429"):
-            return response(int(fault), {"error": {"code": "fenced" if fault == "503" else "rate_limited"}}, {"Retry-After": "7"})
+            return response(
+                int(fault), {"error": {"code": "fenced" if fault == "503" else "rate_limited"}}, {"Retry-After": "7"}
+            )
         held_for = 0 if fault == "lost request" else self._hold(headers)
         patience = min(timeouts) - held_for
         outward = self.random.uniform(0, 20 if fault in ("late request", "504") else 0.02)
@@ -129,7 +146,9 @@ class World:
         matching = ("*", f'"{self.key.version}"') if self.now < self.key.expires else (None,)
         return headers.get("If-None-Match") in matching
 
-    def _apply(self, call: Call, method: str, target: str, body: bytes, headers: Mapping[str, str]) -> endpoint.Response:
+    def _apply(
+        self, call: Call, method: str, target: str, body: bytes, headers: Mapping[str, str]
+    ) -> endpoint.Response:
         key = self.key
         etag = f'"{key.version}"' if self.now < key.expires else ""
         if method == "GET":

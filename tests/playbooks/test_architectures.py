@@ -27,9 +27,15 @@ LONG = pytest.mark.long
 def test_hosts_need_one_architecture(tmp_path, arm, limit, down, refused):
     hosts = {name: {"cpu": "aarch64" if name in arm else "x86_64"} for name in ("a1", "b1", "ops1")}
     write_program(tmp_path / "uname", "#!/bin/sh\necho $CPU\n")
-    write_program(tmp_path / "ssh", "#!/bin/sh\necho 'ssh: connect to host ops1 port 22: No route to host' >&2; exit 255\n")
+    write_program(
+        tmp_path / "ssh", "#!/bin/sh\necho 'ssh: connect to host ops1 port 22: No route to host' >&2; exit 255\n"
+    )
     if down:
-        hosts[down] |= {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_ssh_executable": f"{tmp_path}/ssh"}
+        hosts[down] |= {
+            "ansible_connection": "ssh",
+            "ansible_host": "127.0.0.1",
+            "ansible_ssh_executable": f"{tmp_path}/ssh",
+        }
     groups = {"operations": {"hosts": {"ops1": hosts.pop("ops1")}}, "zones": {"hosts": hosts}}
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"children": groups, "vars": LOCAL}}))
     tasks = [{"ansible.builtin.set_fact": {"machine": "{{ cpu }}", "cacheable": True}}]
@@ -39,5 +45,7 @@ def test_hosts_need_one_architecture(tmp_path, arm, limit, down, refused):
     play = {"hosts": "all", "gather_facts": False, "any_errors_fatal": True, "environment": environment, "tasks": tasks}
     (tmp_path / "play.yml").write_text(json.dumps([play]))
     done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.json", "--limit", limit, "--check")
-    assert (done.returncode, "continued" in done.stdout) == ((2, False) if refused else (0, True)), done.stdout + done.stderr
+    assert (done.returncode, "continued" in done.stdout) == ((2, False) if refused else (0, True)), (
+        done.stdout + done.stderr
+    )
     assert (f"{arm}=aarch64" in done.stdout) == refused

@@ -1,4 +1,6 @@
-"""Checks the certificate renewal and ACME settings that playbooks/group_vars derives for an inventory created by `init`."""
+"""Checks the certificate renewal and ACME settings that playbooks/group_vars derives for an inventory created by
+`init`.
+"""
 
 import json
 import ssl
@@ -27,9 +29,13 @@ def inventory(place: Path, *hosts, **answers) -> Path:
 def test_the_renewal_port_stays_open_when_firewall_openings_is_overridden(tmp_path):
     """Inventories from the first release define firewall_openings themselves."""
     given = {"firewall_openings": [], "monitoring_wanted": False}
-    hosts = resolve(inventory(tmp_path, ZONES), "pki_distributors network_host address", tmp_path / "playbooks", **given)
+    hosts = resolve(
+        inventory(tmp_path, ZONES), "pki_distributors network_host address", tmp_path / "playbooks", **given
+    )
     for host in hosts.values():
-        assert {one["name"]: one["address"] for one in host["pki_distributors"]} == {name: one["address"] for name, one in hosts.items()}
+        assert {one["name"]: one["address"] for one in host["pki_distributors"]} == {
+            name: one["address"] for name, one in hosts.items()
+        }
         [opening] = host["network_host"]["openings"]
         assert (opening["ports"], sorted(opening["from"])) == ([8200], sorted(one["address"] for one in hosts.values()))
 
@@ -45,15 +51,23 @@ def prepare_acme(place: Path, prod: Path, **given):
 
 @pytest.mark.long
 def test_the_acme_certificate_is_ordered_by_the_first_name_server_and_trusted_by_runbooks(tmp_path):
-    prod, given = inventory(tmp_path, ZONES + STANDBY, domain="kv.example.net"), {"production_state_dir": str(tmp_path / "state")}
+    prod, given = (
+        inventory(tmp_path, ZONES + STANDBY, domain="kv.example.net"),
+        {"production_state_dir": str(tmp_path / "state")},
+    )
     succeeded(prepare_acme(tmp_path, prod, **given))
     assert {path.name for path in (prod / "pki").iterdir()} == {"ca.pem", "ca.key", "acme.key", "acme.csr"}
     assert "ENCRYPTED" in (prod / "pki/acme.key").read_text()
     names = "acme_host certificate_distributors drill_ca_file monitoring_tls pki_public_names"
     host, *_ = hosts = resolve(prod, names, tmp_path / "playbooks", **ACME, **given).values()
-    assert host["acme_host"] in host["certificate_distributors"] and host["pki_public_names"] == ["cp.kv.example.net", "ap.kv.example.net"]
+    assert host["acme_host"] in host["certificate_distributors"] and host["pki_public_names"] == [
+        "cp.kv.example.net",
+        "ap.kv.example.net",
+    ]
     assert sum(target.get("certificate") == "acme" for target in host["monitoring_tls"]) == len(hosts)
-    assert sum(target["port"] == 6379 for target in host["monitoring_tls"]) == len(hosts), "the monitor must probe every node"
+    assert sum(target["port"] == 6379 for target in host["monitoring_tls"]) == len(hosts), (
+        "the monitor must probe every node"
+    )
     trusted = str(ssl.create_default_context(cafile=host["drill_ca_file"]).get_ca_certs())
     assert "Holdfast CA" in trusted and "ISRG Root X1" in trusted
 

@@ -35,7 +35,8 @@ PLAY = """
 def supplied(days: float = 90, made_with: Key | None = None, name: str = NAME, **changes: Callable[[Given], object]):
     """Return a function that sets up a test case with an operator-supplied certificate.
 
-    `changes` maps `certificate`, `key`, `trust` or `names` to a function that returns the new value. None deletes the file.
+    `changes` maps `certificate`, `key`, `trust` or `names` to a function that returns the new value. None deletes the
+    file.
     """
 
     def make(place: Path) -> dict[str, object]:
@@ -53,7 +54,10 @@ def supplied(days: float = 90, made_with: Key | None = None, name: str = NAME, *
 
 
 def issued(**wrong: object):
-    """Return a function that reissues the certificate from the same CA. `wrong` holds the `issue` arguments that make it invalid."""
+    """Return a function that reissues the certificate from the same CA.
+
+    `wrong` holds the `issue` arguments that make it invalid.
+    """
 
     def change(bundle: Given) -> str:
         certificate, _ = bundle.intermediate.issue([NAME], key=bundle.key, **wrong)
@@ -80,7 +84,13 @@ def in_one_file(place: Path) -> dict[str, object]:
 
 def vaulted(bundle: Given) -> str:
     password = bundle.files["key"].parent.parent / "password"
-    command = [ansible_vault(bundle.files["key"].parent), "encrypt", "--vault-password-file", password, bundle.files["key"]]
+    command = [
+        ansible_vault(bundle.files["key"].parent),
+        "encrypt",
+        "--vault-password-file",
+        password,
+        bundle.files["key"],
+    ]
     subprocess.run(command, cwd=ROOT, capture_output=True, check=True)
     return bundle.files["key"].read_text()
 
@@ -90,13 +100,24 @@ def expiring_intermediate(place: Path) -> dict[str, object]:
     root = Authority("Test root")
     ending = Authority("Test intermediate", under=root, days=5)
     certificate, key = ending.issue([NAME])
-    for part, text in {"certificate": pem(certificate) + pem(ending.certificate), "key": pem(key), "trust": pem(root.certificate)}.items():
+    for part, text in {
+        "certificate": pem(certificate) + pem(ending.certificate),
+        "key": pem(key),
+        "trust": pem(root.certificate),
+    }.items():
         (place / f"{part}.pem").write_text(text)
     return variables
 
 
-def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str] = lambda authority: pem(authority.key, PASSPHRASE)):
-    """Return a function that writes the private CA's files for a test case. If `key` returns '', the key file is omitted."""
+def ca(
+    days: float = 3650,
+    certificate: str = "",
+    key: Callable[[Authority], str] = lambda authority: pem(authority.key, PASSPHRASE),
+):
+    """Return a function that writes the private CA's files for a test case.
+
+    If `key` returns '', the key file is omitted.
+    """
 
     def make(place: Path) -> dict[str, object]:
         authority = Authority("Holdfast CA", days=days)
@@ -104,7 +125,13 @@ def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str
             if text:
                 (place / name).write_text(text)
         files = {"pki_ca_file": str(place / "ca.pem"), "pki_ca_key_file": str(place / "ca.key")}
-        return {"role": "pki", "tasks_from": "preflight", "pki_ca_passphrase": PASSPHRASE, "pki_subject_alternative_names": [], **files}
+        return {
+            "role": "pki",
+            "tasks_from": "preflight",
+            "pki_ca_passphrase": PASSPHRASE,
+            "pki_subject_alternative_names": [],
+            **files,
+        }
 
     return make
 
@@ -128,11 +155,23 @@ CASES = {
         "^passed$",
     ),
     "in-one-file": (in_one_file, "^passed$"),
-    "intermediate-first": (supplied(certificate=lambda bundle: pem(bundle.intermediate.certificate) + pem(bundle.certificate)), "^passed$"),
-    "roots-from-windows": (supplied(trust=lambda bundle: "\ufeff" + pem(bundle.root.certificate).replace("\n", "\r\n")), "^passed$"),
+    "intermediate-first": (
+        supplied(certificate=lambda bundle: pem(bundle.intermediate.certificate) + pem(bundle.certificate)),
+        "^passed$",
+    ),
+    "roots-from-windows": (
+        supplied(trust=lambda bundle: "\ufeff" + pem(bundle.root.certificate).replace("\n", "\r\n")),
+        "^passed$",
+    ),
     "key-in-a-vault": (supplied(key=vaulted), "^passed$"),
-    "key-of-another": (supplied(key=lambda _: pem(Authority("x").key)), r"^edge_key_file .* does not match edge_certificate_file"),
-    "key-with-a-passphrase": (supplied(key=lambda bundle: pem(bundle.key, PASSPHRASE)), "edge_key_file .* openssl pkey -in"),
+    "key-of-another": (
+        supplied(key=lambda _: pem(Authority("x").key)),
+        r"^edge_key_file .* does not match edge_certificate_file",
+    ),
+    "key-with-a-passphrase": (
+        supplied(key=lambda bundle: pem(bundle.key, PASSPHRASE)),
+        "edge_key_file .* openssl pkey -in",
+    ),
     "key-is-no-file": (supplied(key=lambda _: None), "edge_key_file .* not a file"),
     "without-the-intermediate": (
         supplied(certificate=lambda bundle: pem(bundle.certificate)),
@@ -147,9 +186,15 @@ CASES = {
     ),
     "common-name-only": (
         supplied(certificate=issued(in_common_name_only=True)),
-        r"has a common name \(kv\.example\.net\) but no subject alternative name.* subjectAltName=DNS:kv\.example\.net\.$",
+        (
+            r"has a common name \(kv\.example\.net\) but no subject alternative name.* "
+            r"subjectAltName=DNS:kv\.example\.net\.$"
+        ),
     ),
-    "for-clients": (supplied(certificate=issued(use=ExtendedKeyUsageOID.CLIENT_AUTH)), "is for TLS Web Client Authentication only"),
+    "for-clients": (
+        supplied(certificate=issued(use=ExtendedKeyUsageOID.CLIENT_AUTH)),
+        "is for TLS Web Client Authentication only",
+    ),
     "a-cas-own": (self_signed_ca, "is a CA certificate.*CA:FALSE"),
     "not-begun": (supplied(certificate=issued(begins=1)), "not yet valid .* clock"),
     "hosts-own-name": (supplied(names=lambda _: [NAME, "hosts-own-name"]), "^edge_server_names .* hosts-own-name"),
@@ -160,8 +205,14 @@ CASES = {
     "ca-good": (ca(), "^passed$"),
     "ca-not-there-yet": (no_ca_yet, "^passed$"),
     "ca-ended": (ca(days=-1), "^pki_ca_file .* expired .* roles/pki/README.md"),
-    "ca-key-of-another": (ca(key=lambda _: pem(Authority("Holdfast CA").key, PASSPHRASE)), "^pki_ca_key_file .* match pki_ca_file"),
-    "ca-other-passphrase": (ca(key=lambda bundle: pem(bundle.key, "another")), r"with pki_ca_passphrase \(.*passphrase"),
+    "ca-key-of-another": (
+        ca(key=lambda _: pem(Authority("Holdfast CA").key, PASSPHRASE)),
+        "^pki_ca_key_file .* match pki_ca_file",
+    ),
+    "ca-other-passphrase": (
+        ca(key=lambda bundle: pem(bundle.key, "another")),
+        r"with pki_ca_passphrase \(.*passphrase",
+    ),
     "ca-without-its-key": (ca(key=lambda _: ""), "pki_ca_file .* pki_ca_key_file .* is missing"),
     "addresses": (named("DNS:a1", "IP:192.0.2.255", "IP:127.0.0.1", "IP:2001:db8::1", "IP:::1"), "^passed$"),
     "address-by-name": (

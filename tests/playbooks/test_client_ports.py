@@ -58,7 +58,10 @@ def test_no_variable_keeps_a_default_port(tmp_path):
 def test_site_tests_and_prints_the_inventorys_ports(tmp_path):
     environment = os.environ | {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "HOME": str(tmp_path)}
     inventory = read_inventory(["-i", str(on_other_ports(tmp_path / "prod"))], environment)
-    assert [inventory.edges[0].url(mode) for mode in ("cp", "ap")] == ["https://192.0.2.99:443", "https://192.0.2.99:8443"]
+    assert [inventory.edges[0].url(mode) for mode in ("cp", "ap")] == [
+        "https://192.0.2.99:443",
+        "https://192.0.2.99:8443",
+    ]
     assert "8443" in "".join(inventory.shape)
     assert "edge_cp_port" not in "".join(inventory.advice) and not inventory.warnings
     (tmp_path / "prod/group_vars/region_west.yml").write_text("edge_cp_port: 444")

@@ -1,4 +1,7 @@
-"""Only a first deployment runs in parallel. If any host may be serving, playbooks/zones.yml rolls out one zone at a time."""
+"""Only a first deployment runs in parallel.
+
+If any host may be serving, playbooks/zones.yml rolls out one zone at a time.
+"""
 
 import json
 import re

@@ -1,4 +1,6 @@
-"""Tests which addresses hosts, clients and the control machine use behind NAT, and the inventory examples in docs/networks.md."""
+"""Tests which addresses hosts, clients and the control machine use behind NAT, and the inventory examples in
+docs/networks.md.
+"""
 
 import json
 import os
@@ -54,14 +56,24 @@ def hosts(inventory, tmp_path_factory):
 
 def test_hosts_use_private_addresses_in_their_network_and_public_ones_across(hosts):
     b1, d1 = hosts["b1"], hosts["d1"]
-    assert (b1["ansible_host"], d1["ansible_host"], d1["redis_node_bind_address"]) == ("192.0.2.2", "d1.example.net", "10.0.0.1")
+    assert (b1["ansible_host"], d1["ansible_host"], d1["redis_node_bind_address"]) == (
+        "192.0.2.2",
+        "d1.example.net",
+        "10.0.0.1",
+    )
     assert addresses(b1["app_nodes"]) == EAST_PRIVATE and addresses(b1["edge_peers"]) == ["10.0.0.1", "10.0.0.3"]
     assert addresses(b1["app_peer_nodes"]) == ["198.51.100.1"] == [d1["redis_node_advertise_address"]]
     assert addresses(d1["redis_node_other_region"]) == EAST_PUBLIC
     assert addresses(b1["monitoring_hosts"]) == [*EAST_PRIVATE, "198.51.100.1"]
     assert addresses(d1["monitoring_hosts"]) == [*EAST_PUBLIC, "10.0.0.1"]
-    assert (b1["backup_repository"], d1["backup_repository"]) == ("rest:https://10.0.0.1:8100/", "rest:https://192.0.2.1:8100/")
-    assert b1["logs_collector"] == {"name": "a1", "address": "10.0.0.1"} and b1["upkeep_urls"][0] == "https://10.0.0.2:5001"
+    assert (b1["backup_repository"], d1["backup_repository"]) == (
+        "rest:https://10.0.0.1:8100/",
+        "rest:https://192.0.2.1:8100/",
+    )
+    assert (
+        b1["logs_collector"] == {"name": "a1", "address": "10.0.0.1"}
+        and b1["upkeep_urls"][0] == "https://10.0.0.2:5001"
+    )
     assert d1["app_node_access"]["db_g2"] == {"ssh": "d1.example.net", "public_address": "198.51.100.1"}
 
 
@@ -74,9 +86,14 @@ def test_all_hosts_use_one_registry_address_without_hairpinning(hosts):
 def test_the_control_machine_and_clients_use_public_addresses(hosts):
     b1 = hosts["b1"]
     assert b1["drill_resolvers"] == addresses(b1["monitoring_asked"]) == ["192.0.2.1", "198.51.100.1"]
-    assert b1["drill_edge_addresses"] == [*EAST_PUBLIC, "198.51.100.1"] and b1["drill_replay_urls"]["cp"] == "https://198.51.100.1:5001"
+    assert (
+        b1["drill_edge_addresses"] == [*EAST_PUBLIC, "198.51.100.1"]
+        and b1["drill_replay_urls"]["cp"] == "https://198.51.100.1:5001"
+    )
     assert (b1["rotation_urls"][0], b1["verify_public_address"]) == ("https://192.0.2.2:5001", "192.0.2.2")
-    assert {"IP:10.0.0.2", "IP:192.0.2.2", "DNS:kv.example.net", "IP:203.0.113.9"} <= set(b1["pki_subject_alternative_names"])
+    assert {"IP:10.0.0.2", "IP:192.0.2.2", "DNS:kv.example.net", "IP:203.0.113.9"} <= set(
+        b1["pki_subject_alternative_names"]
+    )
 
 
 def test_hosts_in_the_load_balancers_subnet_connect_directly(hosts):
@@ -86,11 +103,16 @@ def test_hosts_in_the_load_balancers_subnet_connect_directly(hosts):
 
 def test_edges_listen_on_the_load_balancers_address_and_draining_waits_for_its_health_checks(hosts):
     assert hosts["b1"]["edge_extra_addresses"] == ["203.0.113.9"]
-    assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, "draining must outlast two health checks at AWS's default interval"
+    assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, (
+        "draining must outlast two health checks at AWS's default interval"
+    )
 
 
 def test_the_checklist_scans_from_the_same_network_if_it_can(hosts):
-    scans = {name: (host["verify_from"], host["verify_address"], host["verify_source_address"]) for name, host in hosts.items()}
+    scans = {
+        name: (host["verify_from"], host["verify_address"], host["verify_source_address"])
+        for name, host in hosts.items()
+    }
     assert (scans["c1"], scans["d1"]) == (("a1", "10.0.0.3", ""), ("a1", "198.51.100.1", "192.0.2.1"))
 
 
@@ -125,8 +147,13 @@ def check_generated(place, **settings):
     [written] = [block for block in manual("yaml") if "main_region" in block]
     add_vault(place)
     (place / "group_vars/all/settings.yml").write_text(yaml.safe_dump(yaml.safe_load(written) | settings))
-    d1 = resolve(place, "app_peer_nodes monitoring_asked app_log_level images_lock_file", place.with_name("playbooks"))["d1"]
-    assert addresses(d1["app_peer_nodes"]) == EAST_PUBLIC and addresses(d1["monitoring_asked"]) == ["192.0.2.1", "198.51.100.1"]
+    d1 = resolve(place, "app_peer_nodes monitoring_asked app_log_level images_lock_file", place.with_name("playbooks"))[
+        "d1"
+    ]
+    assert addresses(d1["app_peer_nodes"]) == EAST_PUBLIC and addresses(d1["monitoring_asked"]) == [
+        "192.0.2.1",
+        "198.51.100.1",
+    ]
     assert (d1["app_log_level"], d1["images_lock_file"]) == ("WARNING", f"{place}/images.lock.yml")
 
 
@@ -156,5 +183,7 @@ def test_the_documented_terraform_output_is_a_valid_inventory(tmp_path):
     options = {"cwd": tmp_path, "env": os.environ | {"CHECKPOINT_DISABLE": "1"}, "capture_output": True, "text": True}
     succeeded(subprocess.run([program, "apply", "-auto-approve"], **options))
     (place := tmp_path / "prod").mkdir()
-    (place / "hosts.json").write_text(succeeded(subprocess.run([program, "output", "-json", "inventory"], **options)).stdout)
+    (place / "hosts.json").write_text(
+        succeeded(subprocess.run([program, "output", "-json", "inventory"], **options)).stdout
+    )
     check_generated(place)

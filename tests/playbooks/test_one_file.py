@@ -29,7 +29,10 @@ ROLES = {
 def shapes(tmp_path_factory):
     place = tmp_path_factory.mktemp("shapes")
     assert init.main(arguments(place / "three", ZONES), "init") == 0
-    assert init.main(arguments(place / "standby", ZONES + STANDBY, domain="kv.example.net", clients="10.8.0.0/16"), "init") == 0
+    assert (
+        init.main(arguments(place / "standby", ZONES + STANDBY, domain="kv.example.net", clients="10.8.0.0/16"), "init")
+        == 0
+    )
     shutil.copytree(ROOT / "inventories/production", place / "example")
     for shape in place.iterdir():
         add_vault(shape)
@@ -52,7 +55,9 @@ def validate_arguments(inventory: Path, place: Path, **given):
     return playbook(place / "roles.yml", "-i", inventory, "--tags", "none_of_them", "-e", json.dumps(given))
 
 
-@pytest.mark.parametrize("shape", ["three", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("standby", "example"))])
+@pytest.mark.parametrize(
+    "shape", ["three", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("standby", "example"))]
+)
 def test_every_role_passes_argument_validation(shapes, shape, tmp_path):
     done = succeeded(validate_arguments(shapes / shape, tmp_path))
     assert done.stdout.count("Validating arguments against arg spec") >= 19
@@ -92,7 +97,9 @@ def test_three_servers_get_their_nodes_firewall_rules_and_certificates(shapes, t
     assert certificates(a1) == [*certificates(b1), "registry"]
     assert b1["docker_engine_registry_address"] == "192.0.2.11:5000"
     assert b1["backup_repository"] == "rest:https://192.0.2.11:8100/"
-    assert b1["drill_urls"]["cp"] == "https://192.0.2.11:5001" and "IP:192.0.2.11" in a1["pki_subject_alternative_names"]
+    assert (
+        b1["drill_urls"]["cp"] == "https://192.0.2.11:5001" and "IP:192.0.2.11" in a1["pki_subject_alternative_names"]
+    )
     assert len(a1["monitoring_hosts"]) == 3 and a1["kept_directory"].endswith("/holdfast-three")
 
 
@@ -107,12 +114,18 @@ def test_a_standby_region_gets_matching_nodes_and_firewall_access(shapes, tmp_pa
     assert "any" not in openings(b1)["edge"]
     assert "198.51.100.11" in openings(b1)["redis_node"]
     assert {"dns", "monitoring", "logs"} <= set(openings(d1)) and "registry" not in openings(d1)
-    assert b1["drill_urls"]["ap"] == "https://ap.kv.example.net:5002" and "DNS:ap.kv.example.net" in b1["pki_subject_alternative_names"]
+    assert (
+        b1["drill_urls"]["ap"] == "https://ap.kv.example.net:5002"
+        and "DNS:ap.kv.example.net" in b1["pki_subject_alternative_names"]
+    )
     assert b1["drill_resolvers"] == ["192.0.2.11", "198.51.100.11"]
 
 
 def test_key_order_and_directory_name_do_not_affect_the_topology(tmp_path):
-    """Sorts the inventory's keys, which moves the standby region to the top. Also renames the inventory directory and a zone."""
+    """Sorts the inventory's keys, which moves the standby region to the top.
+
+    Also renames the inventory directory and a zone.
+    """
     hosts = [f"m{n},192.0.2.{n},eu-west-1,{n}" for n in (1, 2, 3)] + ["d1,192.0.2.4,eu-central-1,1", "ops,192.0.2.5"]
     assert init.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
@@ -134,11 +147,15 @@ def test_an_inventory_from_an_earlier_init_resolves_the_same(shapes, tmp_path):
     file = tmp_path / "standby/hosts.yml"
     text = re.sub(r", node_number: \d|    (main_region|production_state_dir): .*\n", "", file.read_text())
     file.write_text(text.replace("  children:", "  children: &groups", 1) + "    given_groups: *groups\n")
-    earlier, now = (resolve(place / "standby", names, tmp_path / name) for name, place in (("earlier", tmp_path), ("now", shapes)))
+    earlier, now = (
+        resolve(place / "standby", names, tmp_path / name) for name, place in (("earlier", tmp_path), ("now", shapes))
+    )
     assert earlier == now
     output = without_hosts(tmp_path / "standby", tmp_path).stdout
     assert (
-        "main_region: east" in output and f"production_state_dir: {Path.home()}/holdfast-standby" in output and "given_groups" in output
+        "main_region: east" in output
+        and f"production_state_dir: {Path.home()}/holdfast-standby" in output
+        and "given_groups" in output
     ), output
 
 
@@ -146,7 +163,9 @@ def test_preflight_says_where_to_add_missing_backup_credentials(tmp_path):
     assert init.main(arguments(tmp_path / "mine", ZONES, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
     done = without_hosts(tmp_path / "mine", tmp_path, "-e", "vault_backup_s3_key_id=given")
-    assert done.returncode == 2 and f"ansible-vault edit {tmp_path}/mine/group_vars/all/vault.yml" in done.stdout, done.stdout
+    assert done.returncode == 2 and f"ansible-vault edit {tmp_path}/mine/group_vars/all/vault.yml" in done.stdout, (
+        done.stdout
+    )
     assert "vault_backup_s3_secret_key" in done.stdout and "vault_backup_s3_key_id" not in done.stdout
 
 
@@ -167,7 +186,10 @@ def test_the_security_page_lists_every_open_port(shapes, tmp_path):
 def test_the_example_inventory_resolves_to_its_declared_layout(shapes, tmp_path):
     hosts = resolve(shapes / "example", NAMES, tmp_path / "playbooks")
     a1, operations = hosts["a1.east.example.net"], hosts["ops1.example.net"]
-    assert a1["regions"] == yaml.safe_load((ROOT / "inventories/production/group_vars/all/regions.yml").read_text())["regions"]
+    assert (
+        a1["regions"]
+        == yaml.safe_load((ROOT / "inventories/production/group_vars/all/regions.yml").read_text())["regions"]
+    )
     assert set(openings(a1)) == {"edge", "redis_node", "exporters"}
     assert set(openings(operations)) == {
         "registry",
@@ -181,13 +203,19 @@ def test_the_example_inventory_resolves_to_its_declared_layout(shapes, tmp_path)
         "backup",
     }
     assert certificates(operations) == ["backup", "monitoring", "registry"]
-    assert a1["backup_repository"] == "rest:https://ops1.example.net:8100/" and a1["registry_address"] == "ops1.example.net:5000"
+    assert (
+        a1["backup_repository"] == "rest:https://ops1.example.net:8100/"
+        and a1["registry_address"] == "ops1.example.net:5000"
+    )
     assert a1["kept_directory"].endswith("/holdfast-production")
 
 
 def test_a_single_host_standby_and_a_separate_operations_host_are_supported(tmp_path):
     """The zone hosts are listed in reverse order, which must not change the nodes' names."""
-    assert init.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init") == 0
+    assert (
+        init.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init")
+        == 0
+    )
     add_vault(tmp_path / "mine")
     hosts = resolve(tmp_path / "mine", NAMES, tmp_path / "playbooks")
     assert [node["host"][0] for node in hosts["a1.example.net"]["regions"]["east"]["nodes"]] == ["a", "b", "c"]
@@ -203,29 +231,48 @@ def test_a_single_host_standby_and_a_separate_operations_host_are_supported(tmp_
 @pytest.mark.parametrize(
     ("shape", "expected", "unexpected"),
     [
-        ("three", ["db_g1, app, edge, registry, backup server, monitor", "no standby", "4 minutes", "backup_repository"], []),
-        ("standby", ["db_g1, app, edge, monitor, name server", "cp.kv.example.net", "backup_repository"], ["no standby"]),
-        ("example", ["registry, backup server, monitor, name server", "at the same site"], ["no standby", "with its region"]),
+        (
+            "three",
+            ["db_g1, app, edge, registry, backup server, monitor", "no standby", "4 minutes", "backup_repository"],
+            [],
+        ),
+        (
+            "standby",
+            ["db_g1, app, edge, monitor, name server", "cp.kv.example.net", "backup_repository"],
+            ["no standby"],
+        ),
+        (
+            "example",
+            ["registry, backup server, monitor, name server", "at the same site"],
+            ["no standby", "with its region"],
+        ),
     ],
 )
 def test_preflight_shows_the_layout_before_contacting_a_host(shapes, shape, expected, unexpected, tmp_path):
     done = without_hosts(shapes / shape, tmp_path)
     shown, _, after = done.stdout.partition("UNREACHABLE")
     assert done.returncode == 4 and after, done.stdout
-    assert [text for text in expected if text not in shown] == [] and [text for text in unexpected if text in shown] == [], shown
+    assert [text for text in expected if text not in shown] == [] and [
+        text for text in unexpected if text in shown
+    ] == [], shown
     assert "production_state_dir" not in shown and "main_region" not in shown
     assert f"holdfast-deploy site -i {shapes / shape}" in shown
 
 
 def test_the_layout_shows_the_witness(shapes, tmp_path):
-    assert "backup server, witness, monitor" in without_hosts(shapes / "example", tmp_path, "-e", "witness_wanted=true").stdout
+    assert (
+        "backup server, witness, monitor"
+        in without_hosts(shapes / "example", tmp_path, "-e", "witness_wanted=true").stdout
+    )
 
 
 def test_the_data_loss_estimate_follows_the_backup_interval(shapes, tmp_path):
     assert "2 minutes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
 
 
-@pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])
+@pytest.mark.parametrize(
+    "shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))]
+)
 def test_site_passes_the_syntax_check(shapes, shape):
     succeeded(playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check"))
 

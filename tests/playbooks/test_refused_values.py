@@ -22,8 +22,14 @@ PLAY = """
             dest: "{{ said_file }}"
           vars: {results: "{{ ansible_failed_result.results | default([ansible_failed_result]) }}"}
 """
-NODES = [{"name": f"db_g{number}", "host": f"host{number}", "address": f"192.0.2.{number}", "port": 16379} for number in (1, 2, 3)]
-TOKENS = [{"name": role, "role": role, "sha256": digit * 64} for role, digit in (("read", "1"), ("write", "2"), ("admin", "3"))]
+NODES = [
+    {"name": f"db_g{number}", "host": f"host{number}", "address": f"192.0.2.{number}", "port": 16379}
+    for number in (1, 2, 3)
+]
+TOKENS = [
+    {"name": role, "role": role, "sha256": digit * 64}
+    for role, digit in (("read", "1"), ("write", "2"), ("admin", "3"))
+]
 STANDBY = [node | {"address": node["address"].replace("192.0.2", "198.51.100")} for node in NODES]
 WITNESS = {"app_witness": "203.0.113.1:6379", "app_peer_region": "west", "app_peer_nodes": STANDBY}
 VALID_VARIABLES = {
@@ -45,12 +51,20 @@ VALID_VARIABLES = {
         "redis_node_operator_password": "operator" * 4,
         "redis_node_replica_password": "replica" * 5,
     },
-    "registry": {"registry_username": "holdfast", "registry_password": "correct horse battery staple", "registry_port": 15000},
+    "registry": {
+        "registry_username": "holdfast",
+        "registry_password": "correct horse battery staple",
+        "registry_port": 15000,
+    },
 }
 CASES = {
     "zone-is-a-number": ("app", {"app_zone": 1}, "^passed$"),
     "zone-looks-like-one": ("app", {"app_zone": "08"}, "^passed$"),
-    "numbers-as-text": ("app", {"app_replicas": "3", "app_drain_seconds": "5", "app_audit_pseudonymise": "no"}, "^passed$"),
+    "numbers-as-text": (
+        "app",
+        {"app_replicas": "3", "app_drain_seconds": "5", "app_audit_pseudonymise": "no"},
+        "^passed$",
+    ),
     "zone-is-yes": ("app", {"app_zone": True}, r"zone \(True\) .* in quotes"),
     "zone-with-a-space": ("app", {"app_zone": "on the left"}, "^app_zone is 'on the left': use letters, digits"),
     "zone-with-a-quote": ("app", {"app_zone": 'a"b: {$c'}, "^app_zone is .* use letters, digits"),
@@ -66,16 +80,31 @@ CASES = {
     "no-workers": ("app", {"app_workers": 0}, "^app_workers is 0: .* 1 to 32"),
     "workers-without-cores": ("app", {"app_workers": 2}, "app_cpus to 2 "),
     "workers-without-memory": ("app", {"app_workers": 4, "app_cpus": "4"}, "app_memory_limit to at least 512M"),
-    "detection": ("app", WITNESS | {"app_failover_detection_seconds": 2}, "^app_failover_detection_seconds is 2: .* from 4"),
-    "rpo": ("app", WITNESS | {"app_failover_detection_seconds": 300}, "^app_failover_rpo_seconds is 300, .* at least 309"),
+    "detection": (
+        "app",
+        WITNESS | {"app_failover_detection_seconds": 2},
+        "^app_failover_detection_seconds is 2: .* from 4",
+    ),
+    "rpo": (
+        "app",
+        WITNESS | {"app_failover_detection_seconds": 300},
+        "^app_failover_rpo_seconds is 300, .* at least 309",
+    ),
     "token-twice": ("app", {"app_api_tokens": [*TOKENS, TOKENS[0]]}, r"^app_api_tokens, entry 4 \(read\) .* unique"),
     "not-filled-in": ("app", {"app_secret_key": "<write 32 random characters here>"}, "vault_app_secret_key"),
     "pass-phrases": (
         "redis_node",
-        {f"redis_node_{user}_password": f"""the {user}'s pass phrase: "$50 \\ 100%" #1""" for user in ("service", "operator", "replica")},
+        {
+            f"redis_node_{user}_password": f"""the {user}'s pass phrase: "$50 \\ 100%" #1"""
+            for user in ("service", "operator", "replica")
+        },
         "^passed$",
     ),
-    "space-at-the-end": ("redis_node", {"redis_node_service_password": "a long password with a space " * 2}, "begins or ends with"),
+    "space-at-the-end": (
+        "redis_node",
+        {"redis_node_service_password": "a long password with a space " * 2},
+        "begins or ends with",
+    ),
     "line-break-at-the-end": (
         "redis_node",
         {"redis_node_operator_password": "from a block of YAML, with its end\n"},
@@ -102,7 +131,8 @@ def messages(tmp_path_factory) -> dict[str, str]:
     """Case -> preflight's error message, or `passed`."""
     place = tmp_path_factory.mktemp("refused")
     hosts = {
-        name: {"role": role, "said_file": str(place / name), **VALID_VARIABLES[role], **more} for name, (role, more, _) in CASES.items()
+        name: {"role": role, "said_file": str(place / name), **VALID_VARIABLES[role], **more}
+        for name, (role, more, _) in CASES.items()
     }
     done = run_play(place, PLAY, hosts=hosts)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]

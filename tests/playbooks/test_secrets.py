@@ -31,11 +31,22 @@ def run(workspace: Path, tool: str, *arguments: str, password: str = "password")
     env = {"HOME": str(workspace)} | ({"ANSIBLE_VAULT_PASSWORD_FILE": str(workspace / password)} if password else {})
     if tool == "ansible-playbook":
         return playbook(*arguments, **env)
-    return subprocess.run([vault, *arguments], cwd=ROOT, env=os.environ | env, capture_output=True, text=True, timeout=120)
+    return subprocess.run(
+        [vault, *arguments], cwd=ROOT, env=os.environ | env, capture_output=True, text=True, timeout=120
+    )
 
 
 def generate(workspace: Path, **options: str) -> subprocess.CompletedProcess[str]:
-    return run(workspace, "ansible-playbook", "playbooks/secrets.yml", "-i", f"{workspace}/inventories/mine", "-vvv", "--diff", **options)
+    return run(
+        workspace,
+        "ansible-playbook",
+        "playbooks/secrets.yml",
+        "-i",
+        f"{workspace}/inventories/mine",
+        "-vvv",
+        "--diff",
+        **options,
+    )
 
 
 def vault(workspace: Path) -> dict[str, object]:
@@ -44,7 +55,10 @@ def vault(workspace: Path) -> dict[str, object]:
 
 
 def required_secrets() -> set[str]:
-    """Return the vault variables that the example inventory uses. Skips comments, which name credentials that cannot be generated."""
+    """Return the vault variables that the example inventory uses.
+
+    Skips comments, which name credentials that cannot be generated.
+    """
     places = [ROOT / "inventories/production", ROOT / "playbooks/group_vars"]
     files = [path.read_text() for place in places for path in place.rglob("*.yml") if path.name != "vault.yml"]
     return set(re.findall(r"\bvault_\w+", re.sub(r"(?m)^\s*#.*$", "", "\n".join(files))))
@@ -63,7 +77,9 @@ def test_every_secret_is_generated_strong_encrypted_and_never_printed(workspace)
     tokens = {path.name: path for path in (workspace / "holdfast-production/tokens").iterdir()}
     assert all(path.stat().st_mode & 0o077 == 0 and len(path.read_text()) >= 32 for path in tokens.values())
     entries = {t["name"]: t for t in stored["vault_app_api_tokens"]}
-    assert {n: t["sha256"] for n, t in entries.items()} == {n: hashlib.sha256(path.read_bytes()).hexdigest() for n, path in tokens.items()}
+    assert {n: t["sha256"] for n, t in entries.items()} == {
+        n: hashlib.sha256(path.read_bytes()).hexdigest() for n, path in tokens.items()
+    }
     assert {n: (t["role"], t.get("rate_limit")) for n, t in entries.items()} == {
         **{role: (role, None) for role in ("read", "write", "admin")},
         "runbooks": ("write", "unlimited"),
@@ -85,11 +101,21 @@ def test_a_single_file_inventory_gets_the_same_secrets(workspace):
 
 
 def test_the_tokens_of_another_inventory_are_not_reused(workspace):
-    """Two inventories share a state directory. The second is refused, until the suggested command makes it the tokens' owner."""
+    """Two inventories share a state directory.
+
+    The second is refused, until the suggested command makes it the tokens' owner.
+    """
     shutil.copytree(workspace / "inventories/mine", workspace / "inventories/staging")
-    assert run(workspace, "ansible-playbook", "playbooks/secrets.yml", "-i", f"{workspace}/inventories/staging").returncode == 0
+    assert (
+        run(workspace, "ansible-playbook", "playbooks/secrets.yml", "-i", f"{workspace}/inventories/staging").returncode
+        == 0
+    )
     done = generate(workspace)
-    assert done.returncode == 2 and "production_state_dir" in done.stdout and f"{workspace}/inventories/staging" in done.stdout, done.stdout
+    assert (
+        done.returncode == 2
+        and "production_state_dir" in done.stdout
+        and f"{workspace}/inventories/staging" in done.stdout
+    ), done.stdout
     assert not (workspace / "inventories/mine/group_vars/all/vault.yml").exists()
     subprocess.run(re.findall(r"echo \S+ > [\w/.-]+", done.stdout)[-1], shell=True, check=True)
     assert generate(workspace).returncode == 0
@@ -113,14 +139,19 @@ def test_a_second_run_replaces_nothing_and_adds_what_is_missing(workspace):
     first = vault(workspace)
     again = generate(workspace)
     assert again.returncode == 0 and re.search(r"changed=0 ", again.stdout), again.stdout[-2000:]
-    less = {name: value for name, value in first.items() if name != "vault_registry_password"} | {"vault_mine": "my own"}
+    less = {name: value for name, value in first.items() if name != "vault_registry_password"} | {
+        "vault_mine": "my own"
+    }
     place = workspace / "inventories/mine/group_vars/all/vault.yml"
     place.write_text(yaml.safe_dump(less))
     assert run(workspace, "ansible-vault", "encrypt", str(place)).returncode == 0
     assert generate(workspace).returncode == 0
     second = vault(workspace)
     assert {name: second[name] for name in less} == less
-    assert len(second["vault_registry_password"]) >= 32 and second["vault_registry_password"] != first["vault_registry_password"]
+    assert (
+        len(second["vault_registry_password"]) >= 32
+        and second["vault_registry_password"] != first["vault_registry_password"]
+    )
 
 
 def write_vault(workspace: Path, text: str, encrypted: bool = True) -> Path:
@@ -133,7 +164,10 @@ def write_vault(workspace: Path, text: str, encrypted: bool = True) -> Path:
 
 
 #: A vault as early versions of secrets.yml wrote it, with an operator's manual edits.
-FIRST = 'vault_registry_password: "a registry password: \\"x\\" {{ 1 }}"\nvault_app_secret_key_previous: ""\nvault_mine: [1, {"a": null}]\n'
+FIRST = (
+    'vault_registry_password: "a registry password: \\"x\\" {{ 1 }}"\nvault_app_secret_key_previous: ""\n'
+    'vault_mine: [1, {"a": null}]\n'
+)
 DIGITS = "48210937564820193746"
 
 
@@ -153,7 +187,11 @@ DIGITS = "48210937564820193746"
             f"vault_registry_password: {DIGITS}  # of 2026\r\nvault_app_secret_key:\r\n",
             {"vault_registry_password": DIGITS},
         ),
-        (False, f'{{"vault_registry_password": {DIGITS}, "vault_app_secret_key": null}}', {"vault_registry_password": DIGITS}),
+        (
+            False,
+            f'{{"vault_registry_password": {DIGITS}, "vault_app_secret_key": null}}',
+            {"vault_registry_password": DIGITS},
+        ),
     ],
     ids=["comments", "first", "by-hand-on-windows", "json"],
 )
@@ -171,12 +209,18 @@ def test_a_hand_written_vault_keeps_its_contents(workspace, encrypted, text, kep
 
 
 def test_inline_encrypted_values_are_kept(workspace):
-    alone = run(workspace, "ansible-vault", "encrypt_string", "a password: with 'quotes'", "--name", "vault_registry_password").stdout
-    inside = run(workspace, "ansible-vault", "encrypt_string", "an inner one", "--name", "key").stdout.replace("\n", "\n  ")
+    alone = run(
+        workspace, "ansible-vault", "encrypt_string", "a password: with 'quotes'", "--name", "vault_registry_password"
+    ).stdout
+    inside = run(workspace, "ansible-vault", "encrypt_string", "an inner one", "--name", "key").stdout.replace(
+        "\n", "\n  "
+    )
     write_vault(workspace, f"{alone}# of the other system\nvault_mine:\n  {inside}\n", encrypted=False)
     succeeded(generate(workspace))
     stored = vault(workspace)
-    assert stored["vault_registry_password"] == "a password: with 'quotes'" and stored["vault_mine"] == {"key": "an inner one"}
+    assert stored["vault_registry_password"] == "a password: with 'quotes'" and stored["vault_mine"] == {
+        "key": "an inner one"
+    }
     assert set(stored) == required_secrets() | {"vault_mine"}
 
 
@@ -207,7 +251,9 @@ def paste(document: str, shell: str, home: Path, **more: str) -> str:
     """Run the document's commands that create the vault password, and return the content of the password file."""
     command = lines(document) + 'cat "$ANSIBLE_VAULT_PASSWORD_FILE"'
     env = {"PATH": os.environ["PATH"], "HOME": str(home)} | more
-    return subprocess.run([shell, "-c", command], cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True, check=False).stdout
+    return subprocess.run(
+        [shell, "-c", command], cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True, check=False
+    ).stdout
 
 
 @pytest.mark.parametrize("shell", ["bash", "dash", "zsh"])
@@ -264,7 +310,10 @@ def test_a_vault_that_cannot_be_opened_is_left_alone(workspace):
 
 
 def test_a_wrong_vault_password_stops_preflight_before_any_host_is_contacted(workspace):
-    """preflight.yml is read-only, so it is safe to run against this machine. As a control, the right password must be accepted."""
+    """preflight.yml is read-only, so it is safe to run against this machine.
+
+    As a control, the right password must be accepted.
+    """
     assert generate(workspace).returncode == 0
     (workspace / "other").write_text("another password\n")
     inventory, host = f"{workspace}/inventories/mine", "a1.east.example.net"

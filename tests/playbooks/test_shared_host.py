@@ -40,7 +40,8 @@ def test_the_shared_host_gets_both_sets_of_ports_certificates_and_roles(hosts):
     certificates = named(shared["pki_certificates"])
     assert sorted(certificates) == ["app", "backup", "edge", "monitoring", "redis_node", "registry"]
     assert sorted(named(other["pki_certificates"])) == ["app", "backup", "edge", "monitoring", "redis_node"]
-    # The backup key must belong to the backup containers' user (10002). The backup server uses a separate copy of the key.
+    # The backup key must belong to the backup containers' user (10002). The backup server uses a separate copy of the
+    # key.
     assert [entry["owner"] for entry in shared["pki_certificates"] if entry["name"] == "backup"] == [10002]
     assert {"redis_node", "edge", "registry", "docker_engine", "backup"} <= set(named(shared["pki_roles"], "role"))
     assert sorted(named(shared["pki_endpoints"])) == ["backup", "edge", "edge", "redis_node", "registry"]
@@ -53,7 +54,9 @@ def test_the_shared_host_is_monitored_once(hosts):
 
 @pytest.mark.parametrize("before", [None, 0o700], ids=["new", "closed before"])
 def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
-    """The backup server keeps its repositories in the data directory's parent, and the backup containers mount that parent."""
+    """The backup server keeps its repositories in the data directory's parent, and the backup containers mount that
+    parent.
+    """
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)

@@ -52,15 +52,22 @@ def test_an_untested_ansible_version_runs_playbooks_without_the_patches(tmp_path
 
 def test_a_new_patch_release_runs_a_runbook_with_the_patches(tmp_path):
     done = play_as(".".join([*__version__.split(".")[:2], "99"]), tmp_path / "runbooks/move.yml")
-    assert done.returncode == 0 and (tmp_path / "runbooks/changed").exists() and processes(done) == 1, done.stdout + done.stderr
+    assert done.returncode == 0 and (tmp_path / "runbooks/changed").exists() and processes(done) == 1, (
+        done.stdout + done.stderr
+    )
 
 
 def test_secret_masking_corrupts_neither_the_output_nor_the_run_record(tmp_path):
-    """Ansible masks secrets in any text. This password occurs in `holdfast_evidence`, and every vault has a token named "runbooks"."""
+    """Ansible masks secrets in any text.
+
+    This password occurs in `holdfast_evidence`, and every vault has a token named "runbooks".
+    """
     runs = Runs(tmp_path)
     (tmp_path / "password").write_text("holdfast")
     (tmp_path / "group_vars").mkdir()
-    (tmp_path / "group_vars/all.yml").write_bytes(VaultLib().encrypt("vault_app_api_tokens: [{name: runbooks}]", VaultSecret(b"holdfast")))
+    (tmp_path / "group_vars/all.yml").write_bytes(
+        VaultLib().encrypt("vault_app_api_tokens: [{name: runbooks}]", VaultSecret(b"holdfast"))
+    )
     code, output = runs.run("--vault-password-file", f"{tmp_path}/password", "-vv")
     assert code == 0 and f"{tmp_path}/runbooks/move.yml" in output.partition("TASK [")[2], output
     assert [record["verdict"] for record in runs.records()] == ["passed"]

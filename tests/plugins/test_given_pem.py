@@ -1,4 +1,6 @@
-"""The given_pem lookup accepts common certificate and key files, suggests a conversion for the rest, and never leaks a key."""
+"""The given_pem lookup accepts common certificate and key files, suggests a conversion for the rest, and never leaks a
+key.
+"""
 
 import os
 import subprocess
@@ -69,7 +71,9 @@ def test_every_pem_variant_is_accepted(bundle_files, tmp_path):
         (tmp_path / "both").write_bytes(raw)
         shown = lookup(tmp_path / "both", want="chain", beside=str(tmp_path / "both"))
         assert shown.removesuffix(pem(bundle_files.root.certificate)) == wanted, name
-        assert lookup(tmp_path / "both", want="leaf", beside=str(tmp_path / "both")) == pem(bundle_files.certificate), name
+        assert lookup(tmp_path / "both", want="leaf", beside=str(tmp_path / "both")) == pem(bundle_files.certificate), (
+            name
+        )
         key = lookup(tmp_path / "both", want="key", beside=str(tmp_path / "both"))
         assert openssl("pkey", given=key) == pem(bundle_files.key) and key.count("BEGIN") == 1, name
         assert "PRIVATE" not in lookup(tmp_path / "both"), name
@@ -113,7 +117,9 @@ def in_pkcs12(bundle_files: Given, place: Path) -> str:
 
 
 def in_pkcs7(bundle_files: Given, place: Path, form: str = "DER") -> str:
-    return openssl("crl2pkcs7", "-nocrl", "-certfile", bundle_files.files["certificate"], "-outform", form, "-out", place)
+    return openssl(
+        "crl2pkcs7", "-nocrl", "-certfile", bundle_files.files["certificate"], "-outform", form, "-out", place
+    )
 
 
 def key_in_der(bundle_files: Given, place: Path) -> str:
@@ -125,7 +131,9 @@ def key_locked(bundle_files: Given, place: Path) -> str:
 
 
 def key_locked_the_old_way(bundle_files: Given, place: Path) -> str:
-    return openssl("rsa", "-in", bundle_files.files["key"], "-traditional", "-aes256", "-passout", "pass:secret", "-out", place)
+    return openssl(
+        "rsa", "-in", bundle_files.files["key"], "-traditional", "-aes256", "-passout", "pass:secret", "-out", place
+    )
 
 
 ENCRYPTED = (in_pkcs12, key_locked, key_locked_the_old_way)
@@ -183,8 +191,13 @@ COPIES = [
 
 @pytest.mark.parametrize("strategy", [pytest.param("linear", marks=pytest.mark.long), "mitogen_linear"])
 def test_no_private_key_is_logged_or_written_to_a_public_file(bundle_files, tmp_path, strategy):
-    """Worst case: -vvv, --diff and one file with both certificate and key. The tasks are real, apart from their destination."""
-    (tmp_path / "both.pem").write_text(pem(bundle_files.certificate) + pem(bundle_files.intermediate.certificate) + pem(bundle_files.key))
+    """Worst case: -vvv, --diff and one file with both certificate and key.
+
+    The tasks are real, apart from their destination.
+    """
+    (tmp_path / "both.pem").write_text(
+        pem(bundle_files.certificate) + pem(bundle_files.intermediate.certificate) + pem(bundle_files.key)
+    )
     variables = {
         "dns_failover_provider": "gdnsd",
         "docker_engine_registry_address": "127.0.0.1",

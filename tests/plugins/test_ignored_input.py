@@ -111,7 +111,9 @@ def test_released_inventories_get_no_warning(commit, tmp_path):
 @pytest.mark.long
 def test_site_warns_before_it_contacts_a_host(tmp_path):
     twice = "served_network: []\napp_workers: 1\napp_workers: 2"
-    write(tmp_path / "prod", {"hosts": HOSTS + "ansible_ssh_common_args=-oProxyCommand=false", "group_vars/zones": twice})
+    write(
+        tmp_path / "prod", {"hosts": HOSTS + "ansible_ssh_common_args=-oProxyCommand=false", "group_vars/zones": twice}
+    )
     env = {"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "HOME": str(tmp_path)}
     command = [ROOT / "bin/holdfast-deploy", "site", "-i", "prod"]
     done = subprocess.run(command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)

@@ -28,10 +28,20 @@ PLAYS = """
 
 @pytest.mark.parametrize(
     ("entry", "strategy"),
-    [({}, "linear"), ({"localhost": FOR_ALL}, "linear"), pytest.param({"localhost": FOR_ALL}, "mitogen_linear", marks=pytest.mark.long)],
+    [
+        ({}, "linear"),
+        ({"localhost": FOR_ALL}, "linear"),
+        pytest.param({"localhost": FOR_ALL}, "mitogen_linear", marks=pytest.mark.long),
+    ],
 )
 def test_tasks_for_localhost_run_locally(tmp_path, entry, strategy):
-    inventory = {"all": {"vars": FOR_ALL, "hosts": entry, "children": {"zones": {"hosts": {"a1": {"ansible_host": "127.0.0.1"}}}}}}
+    inventory = {
+        "all": {
+            "vars": FOR_ALL,
+            "hosts": entry,
+            "children": {"zones": {"hosts": {"a1": {"ansible_host": "127.0.0.1"}}}},
+        }
+    }
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
     (tmp_path / "plays.yml").write_text(PLAYS)
     succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts.json", ANSIBLE_STRATEGY=strategy))
@@ -40,7 +50,9 @@ def test_tasks_for_localhost_run_locally(tmp_path, entry, strategy):
 def test_a_server_named_localhost_keeps_its_connection(tmp_path):
     """With a local connection, that server's firewall and sshd settings would be applied to the control machine."""
     (tmp_path / "hosts").write_text("[zones]\nlocalhost ansible_connection=ssh\n")
-    (tmp_path / "plays.yml").write_text("- {hosts: zones, tasks: [ansible.builtin.assert: {that: ansible_connection == 'ssh'}]}")
+    (tmp_path / "plays.yml").write_text(
+        "- {hosts: zones, tasks: [ansible.builtin.assert: {that: ansible_connection == 'ssh'}]}"
+    )
     succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts"))
 
 
@@ -50,5 +62,7 @@ def test_secrets_are_generated_locally(tmp_path):
     (mine / "host_vars").mkdir()
     (mine / f"host_vars/{operations}.yml").write_text(json.dumps(FOR_ALL | {"ansible_host": "127.0.0.1"}))
     (tmp_path / "password").write_text("a vault password for one test\n")
-    done = playbook("playbooks/secrets.yml", "-i", mine, HOME=str(tmp_path), ANSIBLE_VAULT_PASSWORD_FILE=str(tmp_path / "password"))
+    done = playbook(
+        "playbooks/secrets.yml", "-i", mine, HOME=str(tmp_path), ANSIBLE_VAULT_PASSWORD_FILE=str(tmp_path / "password")
+    )
     assert done.returncode == 0 and (mine / "group_vars/all/vault.yml").is_file(), done.stdout + done.stderr

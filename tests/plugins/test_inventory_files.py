@@ -1,4 +1,7 @@
-"""An unreadable variables file is reported by path and cause. Its content is never shown, because it may hold secrets."""
+"""An unreadable variables file is reported by path and cause.
+
+Its content is never shown, because it may hold secrets.
+"""
 
 import shutil
 from pathlib import Path
@@ -33,7 +36,14 @@ def refused(place: Path, content: bytes) -> str:
     """Run preflight with a variables file of this content, and return the error output."""
     shutil.copytree(ROOT / "inventories/production", place / "mine")
     (place / "mine/group_vars/all/notes.yml").write_bytes(content)
-    done = playbook("playbooks/preflight.yml", "-i", place / "mine", "--limit", "ops1.example.net", ANSIBLE_STRATEGY="mitogen_linear")
+    done = playbook(
+        "playbooks/preflight.yml",
+        "-i",
+        place / "mine",
+        "--limit",
+        "ops1.example.net",
+        ANSIBLE_STRATEGY="mitogen_linear",
+    )
     shown = done.stdout + done.stderr
     assert done.returncode != 0 and SECRET not in shown, shown
     return shown

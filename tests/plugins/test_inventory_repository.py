@@ -22,7 +22,11 @@ OTHERS = {
     **dict.fromkeys(["kit.ini", "printed-kit"], f"[kit]\nvault_password = {SECRET}\n"),
     **dict.fromkeys(["billing.token", "billing", "tokens/write", "token.yml"], f"{SECRET}\n"),
 }
-SOURCES = {"more": "[zones]\nfrom-ini\n", "west.prod": "from-line zone=d\n", "more.json": '{"zones": {"hosts": {"from-json": {}}}}'}
+SOURCES = {
+    "more": "[zones]\nfrom-ini\n",
+    "west.prod": "from-line zone=d\n",
+    "more.json": '{"zones": {"hosts": {"from-json": {}}}}',
+}
 
 
 @pytest.fixture
@@ -40,7 +44,9 @@ def list_hosts(inventory, files):
 
 
 def test_other_files_are_skipped_and_every_kind_of_source_is_read(inventory):
-    write_program(inventory / "cloud.sh", """#!/bin/sh\necho '{"zones": ["from-script"], "_meta": {"hostvars": {}}}'\n""")
+    write_program(
+        inventory / "cloud.sh", """#!/bin/sh\necho '{"zones": ["from-script"], "_meta": {"hostvars": {}}}'\n"""
+    )
     done = succeeded(list_hosts(inventory, OTHERS | SOURCES))
     expected = {"from-ini", "from-line", "from-json", "from-script", *(zone.partition(",")[0] for zone in ZONES)}
     assert set(done.stdout.rpartition("):")[2].split()) == expected and SECRET not in done.stderr

@@ -36,14 +36,21 @@ def play(place, settings, *options, **variables):
     (place / "ansible.cfg").write_text("\n".join(["[defaults]", f"roles_path={ROOT}/roles", *settings]))
     env = {"HOME": str(place), "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"} | variables
     return subprocess.run(
-        [BIN / "ansible-playbook", *options], cwd=place, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True
+        [BIN / "ansible-playbook", *options],
+        cwd=place,
+        env=env,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
     )
 
 
 @pytest.fixture(scope="module")
 def inventory(tmp_path_factory):
     place = tmp_path_factory.mktemp("own") / "prod"
-    subprocess.run([ROOT / "bin/holdfast-deploy", "init", *arguments(place, ZONES, clients="198.51.100.0/24")], check=True)
+    subprocess.run(
+        [ROOT / "bin/holdfast-deploy", "init", *arguments(place, ZONES, clients="198.51.100.0/24")], check=True
+    )
     return place
 
 
@@ -64,7 +71,9 @@ def test_holdfasts_plays_keep_their_settings_and_plugins_under_a_custom_config(t
     (tmp_path / "play.yml").write_text(PLAY)
     settings = ["strategy=free", "private_role_vars=true", "remote_port=1"]
     done = play(tmp_path, settings, "play.yml", "-i", "127.0.0.1,127.0.0.2", HOLDFAST_SSH_KEY="/mine")
-    assert done.stdout.count('"role=visible key=/mine"') == 1 and '"msg": "reloaded"' in done.stdout, done.stdout + done.stderr
+    assert done.stdout.count('"role=visible key=/mine"') == 1 and '"msg": "reloaded"' in done.stdout, (
+        done.stdout + done.stderr
+    )
 
 
 @pytest.mark.long
@@ -78,11 +87,15 @@ def test_a_region_group_that_ansible_renames_is_refused_and_the_error_names_the_
 SIBLINGS = ["run_vars_plugins=start", "vars_plugins_enabled=community.sops.sops", "yaml_valid_extensions=.yaml"]
 
 
-@pytest.mark.parametrize("setting", ["playbook_vars_root=bottom", *(pytest.param(each, marks=pytest.mark.long) for each in SIBLINGS)])
+@pytest.mark.parametrize(
+    "setting", ["playbook_vars_root=bottom", *(pytest.param(each, marks=pytest.mark.long) for each in SIBLINGS)]
+)
 def test_a_setting_that_hides_our_variables_is_refused_with_a_fix_that_works(tmp_path, inventory, setting):
     options = [ROOT / "playbooks/ports.yml", "-i", inventory]
     done = play(tmp_path, [setting], *options)
-    assert done.returncode == 2 and setting.partition("=")[0] in done.stderr and "PLAY" not in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 2 and setting.partition("=")[0] in done.stderr and "PLAY" not in done.stdout, (
+        done.stdout + done.stderr
+    )
     [config] = re.findall(r"ANSIBLE_CONFIG=(\S+)", done.stderr)
     assert play(tmp_path, [setting], *options, ANSIBLE_CONFIG=config).returncode == 0
 

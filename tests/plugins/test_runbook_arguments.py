@@ -1,4 +1,6 @@
-"""What an operator types after -e reaches the runbook as it was meant, or the run is refused with a command that works."""
+"""What an operator types after -e reaches the runbook as it was meant, or the run is refused with a command that
+works.
+"""
 
 import itertools
 import json
@@ -18,7 +20,8 @@ from tests.support.loaded_ansible import playbook
 from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage
 from tests.support.runs import Runs
 
-#: A runbook that saves the arguments as a task sees them. It then fails, so that the test can check `reason` during the rollback.
+#: A runbook that saves the arguments as a task sees them. It then fails, so that the test can check `reason` during the
+#: rollback.
 RUNBOOK = """
 - name: 1 Open
   hosts: one
@@ -33,7 +36,9 @@ RUNBOOK = """
       vars: {evidence_undo: [{role: "{{ inventory_dir }}/note", tasks_from: main, vars: {saved: "{{ reason }}"}}]}
     - ansible.builtin.fail:
 """
-NOTE = """- ansible.builtin.copy: {content: "{{ [saved, reason, own] | to_json }}", dest: "{{ inventory_dir }}/undone"}"""
+NOTE = (
+    """- ansible.builtin.copy: {content: "{{ [saved, reason, own] | to_json }}", dest: "{{ inventory_dir }}/undone"}"""
+)
 
 
 def as_ansible_reads(words):
@@ -55,7 +60,14 @@ def test_free_text_extra_vars_are_not_templated_in_tasks_or_in_the_rollback(tmp_
     (tmp_path / "note/tasks").mkdir(parents=True)
     (tmp_path / "note/tasks/main.yml").write_text(NOTE)
     (tmp_path / "given.yml").write_text('confirm: "{% if 1 %}x{% endif %}"')
-    forms = ["-e", '{"key": "{{ 7*7 }}"}', "-e", "{prefix: '{# x #}'}", f"-e@{tmp_path}/given.yml", "--extra-vars=other={{ 7*7 }}"]
+    forms = [
+        "-e",
+        '{"key": "{{ 7*7 }}"}',
+        "-e",
+        "{prefix: '{# x #}'}",
+        f"-e@{tmp_path}/given.yml",
+        "--extra-vars=other={{ 7*7 }}",
+    ]
     code, output = runs.run(*forms, "-e", 'own="page shows {{ 7*7 }}"', reason='reason="page shows {{ 7*7 }}"')
     assert code == 2 and runs.records()[0]["reason"] == "page shows {{ 7*7 }}", output
     got = json.loads((tmp_path / "got").read_text())
@@ -79,7 +91,10 @@ def test_stray_words_are_refused_with_a_command_that_works(tmp_path):
         ("-e 'key=cart id=17 face=cp'", {"key": "cart id=17", "face": "cp"}),
         ("-e reason=two words --check", {"reason": "two words"}),
         ("-e to=west drill=true", {"to": "west", "drill": "true"}),
-        ("-e 'to=west reason=east is down app_replicas=1'", {"to": "west", "reason": "east is down", "app_replicas": "1"}),
+        (
+            "-e 'to=west reason=east is down app_replicas=1'",
+            {"to": "west", "reason": "east is down", "app_replicas": "1"},
+        ),
         ('''-e "reason=it's down"''', {"reason": "it's down"}),
         ("""-e 'reason=says "no" again'""", {"reason": 'says "no" again'}),
         ("""-e 'key="a{{b"'""", {"key": "a{{b"}),
@@ -109,10 +124,14 @@ def test_correctly_quoted_arguments_are_unchanged(typed):
     assert extra_vars.corrected(shlex.split(typed)) == shlex.split(typed)
 
 
-@pytest.mark.parametrize("text", ["east", "cart 17", 'it\'s "x" $HOME; `id`', "AD\\nina@pc", "{{ 7", "a\u202eb\u2028", "ключ"])
+@pytest.mark.parametrize(
+    "text", ["east", "cart 17", 'it\'s "x" $HOME; `id`', "AD\\nina@pc", "{{ 7", "a\u202eb\u2028", "ключ"]
+)
 def test_a_printed_option_survives_the_shell_and_ansible(text):
     option = evidence_text.evidence_option(text, "confirm")
-    words = subprocess.run(["sh", "-c", f"printf '%s\\0' -e {option}"], capture_output=True, text=True, check=True).stdout.split("\0")
+    words = subprocess.run(
+        ["sh", "-c", f"printf '%s\\0' -e {option}"], capture_output=True, text=True, check=True
+    ).stdout.split("\0")
     assert option.isprintable() and as_ansible_reads(words) == {"confirm": text}
 
 
@@ -145,7 +164,11 @@ def test_the_plan_shows_no_invisible_character():
     ],
 )
 def test_common_spellings_are_normalized(given, changed):
-    hosts = {"a1.east.example": ["192.0.2.1", "a"], "b1.east.example": ["192.0.2.2", "b"], "a1.west.example": ["192.0.2.3", "d"]}
+    hosts = {
+        "a1.east.example": ["192.0.2.1", "a"],
+        "b1.east.example": ["192.0.2.2", "b"],
+        "a1.west.example": ["192.0.2.3", "d"],
+    }
     assert arguments.normalized(given, lambda: hosts, {}) == changed
 
 
@@ -193,8 +216,12 @@ def test_a_shipped_runbook_takes_another_spelling_and_refuses_a_typo(tmp_path):
 
 def test_a_host_is_found_by_an_address_that_is_a_template(tmp_path):
     (tmp_path / "runbooks").mkdir()
-    (tmp_path / "runbooks/show.yml").write_text("- {hosts: one, tasks: [ansible.builtin.assert: {that: host == 'two' and out == 'one/x'}]}")
-    (tmp_path / "hosts.yml").write_text("all: {vars: {net: 127.0.0}, hosts: {one: {zone: a}, two: {ansible_host: '{{ net }}.2'}}}")
+    (tmp_path / "runbooks/show.yml").write_text(
+        "- {hosts: one, tasks: [ansible.builtin.assert: {that: host == 'two' and out == 'one/x'}]}"
+    )
+    (tmp_path / "hosts.yml").write_text(
+        "all: {vars: {net: 127.0.0}, hosts: {one: {zone: a}, two: {ansible_host: '{{ net }}.2'}}}"
+    )
     done = playbook(tmp_path / "runbooks/show.yml", "-i", tmp_path / "hosts.yml", "-e", "host=127.0.0.2 out=a/x")
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -214,6 +241,14 @@ def test_a_key_stays_literal_when_the_user_configures_other_callbacks(tmp_path):
         "-e",
         "reason=INC-4711",
     ]
-    own = {"ANSIBLE_CALLBACKS_ENABLED": "default", "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path), "ANSIBLE_STRATEGY": "linear"}
-    done = subprocess.run(command, env=os.environ | own, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    assert done.returncode == 2 and "-e mode=cp" in done.stdout and not (tmp_path / "ran").exists(), done.stdout + done.stderr
+    own = {
+        "ANSIBLE_CALLBACKS_ENABLED": "default",
+        "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path),
+        "ANSIBLE_STRATEGY": "linear",
+    }
+    done = subprocess.run(
+        command, env=os.environ | own, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 2 and "-e mode=cp" in done.stdout and not (tmp_path / "ran").exists(), (
+        done.stdout + done.stderr
+    )

@@ -28,8 +28,15 @@ def test_cleanup_reuses_prompted_vault_and_become_passwords(tmp_path):
 @pytest.mark.long
 def test_cleanup_reuses_prompted_vault_ids_with_a_custom_config(tmp_path):
     runbook = FailingRunbook(tmp_path)
-    settings = [f"roles_path={ROOT}/roles", "callbacks_enabled=holdfast_evidence", "force_color=true", "bin_ansible_callbacks=true"]
-    (tmp_path / "own.cfg").write_text("\n".join(["[defaults]", *settings, "vault_identity_list=dev@prompt", "vault_id_match=true"]))
+    settings = [
+        f"roles_path={ROOT}/roles",
+        "callbacks_enabled=holdfast_evidence",
+        "force_color=true",
+        "bin_ansible_callbacks=true",
+    ]
+    (tmp_path / "own.cfg").write_text(
+        "\n".join(["[defaults]", *settings, "vault_identity_list=dev@prompt", "vault_id_match=true"])
+    )
     runbook.env["ANSIBLE_CONFIG"] = f"{tmp_path}/own.cfg"
     prompts = {r"password \(dev\):": "another password", r"password \(prod\):": VAULT_PASSWORD}
     runbook.assert_cleaned_up(runbook.run(runbook.runner("--vault-id prod@prompt", prompts)))
@@ -38,7 +45,9 @@ def test_cleanup_reuses_prompted_vault_ids_with_a_custom_config(tmp_path):
 @pytest.mark.long
 def test_cleanup_works_with_a_password_that_can_be_read_only_once(tmp_path):
     runbook = FailingRunbook(tmp_path)
-    command = shlex.join(["python", "-m", "ansible", "playbook", str(runbook.file), "-i", f"{tmp_path}/hosts.yml", "-e", REASON])
+    command = shlex.join(
+        ["python", "-m", "ansible", "playbook", str(runbook.file), "-i", f"{tmp_path}/hosts.yml", "-e", REASON]
+    )
     done = runbook.run(["bash", "-c", f"{command} --vault-password-file <(echo {VAULT_PASSWORD})"])
     runbook.assert_cleaned_up(done)
 
@@ -51,13 +60,19 @@ def test_cleanup_reuses_a_prompted_ssh_password_ssh_options_and_known_hosts(tmp_
     (host.etc / "shadow").write_text(f"root:{hashed}:::::::\n")
     key = host.etc / "ssh/ssh_host_ed25519_key.pub"
     (tmp_path / "known_hosts").write_text(f"[127.0.0.1]:2222 {key.read_text()}")
-    server = host.serve_ssh("-f/dev/null", "-oPermitRootLogin=yes", "-oHostKey=/etc/ssh/ssh_host_ed25519_key", known=key)
+    server = host.serve_ssh(
+        "-f/dev/null", "-oPermitRootLogin=yes", "-oHostKey=/etc/ssh/ssh_host_ed25519_key", known=key
+    )
     try:
         runbook = FailingRunbook(tmp_path, ansible_connection="ssh", ansible_host="127.0.0.1")
         options = "-J -k -u root --ssh-common-args='-oPort=2222 -oUserKnownHostsFile=/dev/null'"
         command = runbook.runner(options, {"Vault password:": VAULT_PASSWORD, "SSH password:": "for ssh only"})
         # Disable SSH multiplexing: a shared connection would let the cleanup log in without a password.
-        settings = {"ANSIBLE_HOST_KEY_CHECKING": "True", "ANSIBLE_SSH_ARGS": "-oControlMaster=no", "ANSIBLE_STRATEGY": strategy}
+        settings = {
+            "ANSIBLE_HOST_KEY_CHECKING": "True",
+            "ANSIBLE_SSH_ARGS": "-oControlMaster=no",
+            "ANSIBLE_STRATEGY": strategy,
+        }
         runbook.assert_cleaned_up(host.run(*command, env=runbook.env | settings))
     finally:
         server.terminate()

@@ -44,16 +44,28 @@ def test_every_runbook_has_test_arguments():
 @pytest.mark.parametrize("runbook", EACH_RUNBOOK)
 def test_no_phase_begins_after_one_that_failed(stage, runbook):
     baseline = stage.clean_run(runbook)
-    assert baseline.code == 0 and baseline.records[0]["verdict"] == "passed" and len(baseline.reached) > 1, baseline.output
+    assert baseline.code == 0 and baseline.records[0]["verdict"] == "passed" and len(baseline.reached) > 1, (
+        baseline.output
+    )
     steps = [(play, *baseline.first_call(play)) for play in required(baseline)]
-    for (play, _, host), result in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
-        assert result.code == 2 and result.reached == [other for other in baseline.reached if other <= play], result.output
+    for (play, _, host), result in zip(
+        steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True
+    ):
+        assert result.code == 2 and result.reached == [other for other in baseline.reached if other <= play], (
+            result.output
+        )
         phase = f"phase {phase_of(plays(runbook)[play])}"
-        assert f"The run ended in {phase}, as {host} failed at" in result.output and "INCOMPLETE" not in result.output, result.output
+        assert (
+            f"The run ended in {phase}, as {host} failed at" in result.output and "INCOMPLETE" not in result.output
+        ), result.output
         assert result.records or phase == "phase 1 Open", "a run that has locked a host must leave a record"
         for record in result.records:
-            assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), record
-            assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), "the lock must be released"
+            assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), (
+                record
+            )
+            assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), (
+                "the lock must be released"
+            )
 
 
 @pytest.mark.parametrize("runbook", EACH_RUNBOOK)
@@ -84,7 +96,11 @@ def test_the_declaration_rejects_missing_or_invalid_arguments(runbook, invalid):
 
 
 @pytest.mark.parametrize(
-    "runbook", [pytest.param(name, marks=[] if name in ("dr_failover", "restore_key") else pytest.mark.long) for name in INVALID_ARGUMENTS]
+    "runbook",
+    [
+        pytest.param(name, marks=[] if name in ("dr_failover", "restore_key") else pytest.mark.long)
+        for name in INVALID_ARGUMENTS
+    ],
 )
 def test_missing_or_invalid_arguments_are_explained_before_any_change(stage, runbook):
     needed = INVALID_ARGUMENTS[runbook]
@@ -106,23 +122,37 @@ def test_a_rollout_stores_the_inventory_and_is_not_rolled_back_if_it_cannot(stag
     baseline = stage.clean_run("deploy")
     [play] = [play for play, entry, host in baseline.called if (entry, host) == ("backup/inventory", "o1")]
     result = stage.run("deploy", broken=baseline.first_call(play)[0])
-    assert (result.code, result.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in result.output, result.output
+    assert (result.code, result.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in result.output, (
+        result.output
+    )
 
 
 def test_a_rollback_starts_with_one_zone_of_each_region(stage):
     baseline = stage.clean_run("roll_back")
     steps = [f"{entry} {host}" for _, entry, host in baseline.called if entry in ("app/main", "app/ready")]
-    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], baseline.output
+    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], (
+        baseline.output
+    )
 
 
 def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):
     identical = {"region_differences": {"healable": 0, "unread": {}, "causes": []}}
     done, refused, *wrong = stage.runs(
         "heal_data",
-        [{"without": ("confirm",), **identical}, {"without": ("confirm",)}, {"key": "k"}, {"face": "cp"}, {"face": "pc", "key": "k"}],
+        [
+            {"without": ("confirm",), **identical},
+            {"without": ("confirm",)},
+            {"key": "k"},
+            {"face": "cp"},
+            {"face": "pc", "key": "k"},
+        ],
     )
     called = {entry for _, entry, _ in done.called}
-    assert done.code == 0 and called > {"region/differences", "drill/client"} and not called & {"region/heal", "region/healed"}, done.output
+    assert (
+        done.code == 0
+        and called > {"region/differences", "drill/client"}
+        and not called & {"region/heal", "region/healed"}
+    ), done.output
     assert refused.code == 2 and "is not 'east'" in refused.output, refused.output
     assert "region/heal" not in [entry for _, entry, _ in refused.called], refused.output
     for run, advice in zip(wrong, ["-e mode=cp", "-e key=<key>", "-e mode=cp"], strict=True):
@@ -176,16 +206,23 @@ def test_handled_failures_pass_the_gate_and_a_failed_batch_does_not(tmp_path, st
     here = "".join(f"{name} ansible_connection=local\n" for name in ("one", "two", "three"))
     (tmp_path / "hosts").write_text(f"[here]\n{here}[away]\ngone ansible_host=127.0.0.1 ansible_port=1\n")
     result = playbook(tmp_path / "runbooks/small.yml", "-i", tmp_path / "hosts", ANSIBLE_STRATEGY=strategy)
-    assert result.returncode != 0 and "The run ended in phase 4 Prepare, as two failed" in result.stdout, result.stdout + result.stderr
+    assert result.returncode != 0 and "The run ended in phase 4 Prepare, as two failed" in result.stdout, (
+        result.stdout + result.stderr
+    )
     assert (tmp_path / "done").read_text().splitlines() == ["one prepares", "two prepares"]
 
 
 def test_a_runbook_is_refused_without_the_callback_plugin(tmp_path):
-    """The plugin enforces the gate. One runbook is enough, because all start the same way (tests/policy/test_playbooks.py)."""
+    """The plugin enforces the gate.
+
+    One runbook is enough, because all start the same way (tests/policy/test_playbooks.py).
+    """
     (tmp_path / "another.cfg").touch()
     unwatched = Stage(tmp_path / "stage", ANSIBLE_CONFIG=f"{tmp_path}/another.cfg", ANSIBLE_STRATEGY="linear")
     refused = unwatched.run("dr_failover", without=("to",))
-    assert refused.code == 2 and not refused.called and "holdfast_evidence is not enabled" in refused.output, refused.output
+    assert refused.code == 2 and not refused.called and "holdfast_evidence is not enabled" in refused.output, (
+        refused.output
+    )
 
 
 @pytest.mark.long
@@ -193,6 +230,8 @@ def test_control_without_the_gate_a_phase_starts_after_a_failure(tmp_path):
     """Without the gate, Ansible switches DNS although two hosts failed phase 1."""
     ungated = Stage(tmp_path)
     with (tmp_path / "strategies/here.py").open("a") as strategy:
-        strategy.write("from holdfast_ops.runbook.gate import Gate; Gate._shut = property(lambda _: False, lambda *_: None)\n")
+        strategy.write(
+            "from holdfast_ops.runbook.gate import Gate; Gate._shut = property(lambda _: False, lambda *_: None)\n"
+        )
     result = ungated.run("dr_failback", dead=("a1", "b1"))
     assert "dns_failover/point" in [entry for _, entry, _ in result.called], result.output

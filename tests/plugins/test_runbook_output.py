@@ -1,4 +1,6 @@
-"""What `holdfast-deploy run` prints: progress, the runbook's findings and its result, with Ansible's own output in a log."""
+"""What `holdfast-deploy run` prints: progress, the runbook's findings and its result, with Ansible's own output in a
+log.
+"""
 
 import json
 import os
@@ -77,18 +79,30 @@ def test_at_a_terminal_the_plan_is_confirmed_and_the_run_ends_with_its_result(de
     assert code == 0 and output.index("nothing is lost") < output.index("Type east"), output
     assert phases(output) == [("1", "ok"), ("3", "ok"), ("5", "ok"), ("6", "ok"), ("7", "skipped"), ("8", "ok")], output
     [record], [log] = deploy.place.glob("evidence/*/record.json"), deploy.logs()
-    assert re.search(rf"Verdict: +passed\s+RTO: +3.5 s .*\s+RPO: +0.0 s .*\s+Lost writes: +0\s+Record: +{record}\s+Log: +{log}\s*$", output)
-    assert "TASK [" not in output and "TASK [Wait for the switch]" in log.read_text() and log.stat().st_mode & 0o077 == 0
+    assert re.search(
+        rf"Verdict: +passed\s+RTO: +3.5 s .*\s+RPO: +0.0 s .*\s+Lost writes: +0\s+Record: +{record}\s+Log: +{log}\s*$",
+        output,
+    )
+    assert (
+        "TASK [" not in output and "TASK [Wait for the switch]" in log.read_text() and log.stat().st_mode & 0o077 == 0
+    )
 
 
 def test_findings_are_text_and_a_failure_ends_with_its_cause_and_a_command_that_works(deploy):
     done = deploy.short("-e", "broken=1")
     assert done.returncode == 2 and phases(done.stdout) == [("2", "FAILED")], done
     looped = ["from a loop", 'Repair progress: node "db_g1"', 'key "a, b", now (value null)']
-    assert re.findall(r"^    one: (.*)", done.stdout, re.M) == ["first finding", "key \\x1b[2J", *looped, "3 backups restored"]
+    assert re.findall(r"^    one: (.*)", done.stdout, re.M) == [
+        "first finding",
+        "key \\x1b[2J",
+        *looped,
+        "3 backups restored",
+    ]
     assert re.search(r"Cause: .*\n.*\n +ls: .*no-such-file", done.stdout), done.stdout
     (deploy.place / "fixed").touch()
-    again = subprocess.run(shlex.split(done.stdout.splitlines()[-1]), env=deploy.environment(), capture_output=True, text=True)
+    again = subprocess.run(
+        shlex.split(done.stdout.splitlines()[-1]), env=deploy.environment(), capture_output=True, text=True
+    )
     assert again.returncode == 0 and phases(again.stdout) == [("2", "ok")], again
 
 
@@ -117,17 +131,26 @@ def test_a_custom_stdout_callback_is_the_only_writer_to_stdout(deploy):
     assert re.search(r"Cause: .*Two nodes are down.\s+Start them.", done.stderr), done.stderr
 
 
-@pytest.mark.parametrize("option", ["-v", *(pytest.param(option, marks=pytest.mark.long) for option in ("--diff", "--list-tasks"))])
+@pytest.mark.parametrize(
+    "option", ["-v", *(pytest.param(option, marks=pytest.mark.long) for option in ("--diff", "--list-tasks"))]
+)
 def test_options_that_ask_for_ansibles_output_get_it(deploy, option):
     done = deploy.short(option)
-    assert done.returncode == 0 and "2 Preflight: look around" in done.stdout and not phases(done.stdout) and not deploy.logs(), done
+    assert (
+        done.returncode == 0
+        and "2 Preflight: look around" in done.stdout
+        and not phases(done.stdout)
+        and not deploy.logs()
+    ), done
 
 
 @pytest.mark.long
 def test_an_unwritable_log_does_not_stop_the_run_and_passwords_are_not_printed(deploy):
     (deploy.place / "holdfast").touch()
     done = deploy.short("-e", "broken=1 ansible_become_password=hunter2")
-    assert done.returncode == 2 and "TASK [" in done.stdout and "Next:" in done.stdout and "hunter2" not in done.stdout, done
+    assert (
+        done.returncode == 2 and "TASK [" in done.stdout and "Next:" in done.stdout and "hunter2" not in done.stdout
+    ), done
 
 
 @pytest.mark.long
@@ -147,7 +170,9 @@ def test_an_interrupted_run_ends_with_the_command_that_resumes_it(deploy, sent, 
 def test_a_dry_run_shows_the_plan_and_asks_nothing(deploy):
     process = deploy.start("--check", confirm="")
     output = process.communicate(timeout=120)[0]
-    assert process.returncode == 0 and "nothing is lost" in output and "Verdict:" in output and not deploy.records(), output
+    assert process.returncode == 0 and "nothing is lost" in output and "Verdict:" in output and not deploy.records(), (
+        output
+    )
 
 
 @pytest.mark.long
@@ -158,5 +183,7 @@ def test_preflight_within_a_runbook_shows_the_hosts_without_suggesting_site(depl
     for name in ("group_vars", "vars"):
         (deploy.place / "runbooks" / name).symlink_to(ROOT / "playbooks" / name)
     (deploy.place / "runbooks/first.yml").write_text(yaml.safe_dump(first))
-    output = subprocess.check_output([deploy.place / "holdfast-deploy", "run", "first", "-i", place], env=deploy.environment(), text=True)
+    output = subprocess.check_output(
+        [deploy.place / "holdfast-deploy", "run", "first", "-i", place], env=deploy.environment(), text=True
+    )
     assert "a1.example.net" in output and "holdfast-deploy site" not in output, output

@@ -77,14 +77,19 @@ def test_threads_give_the_same_results_as_worker_processes(tmp_path):
         (place := tmp_path / strategy).mkdir()
         environment = os.environ | {"ANSIBLE_STRATEGY": strategy}
         done = subprocess.run(command(place, SAME), cwd=ROOT, env=environment, capture_output=True, text=True)
-        assert done.returncode == 2 and len(set(re.findall(r"process \d+", done.stdout))) == processes, done.stdout + done.stderr
-        outputs.append(sorted(re.findall(r"^(?:ok|changed|fatal): \[\w+\]|^\w+ +: ok=.*|\w+ wrote \w+", done.stdout, re.MULTILINE)))
+        assert done.returncode == 2 and len(set(re.findall(r"process \d+", done.stdout))) == processes, (
+            done.stdout + done.stderr
+        )
+        outputs.append(
+            sorted(re.findall(r"^(?:ok|changed|fatal): \[\w+\]|^\w+ +: ok=.*|\w+ wrote \w+", done.stdout, re.MULTILINE))
+        )
     assert outputs[0] == outputs[1] and "two wrote two" in outputs[1]
 
 
 def test_runbooks_use_worker_processes(tmp_path):
     (place := tmp_path / "runbooks").mkdir()
-    environment = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": "default"}  # without the engine, which would refuse a play with no phase
+    # without the engine, which would refuse a play with no phase
+    environment = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": "default"}
     done = subprocess.run(command(place, SAME), cwd=ROOT, env=environment, capture_output=True, text=True)
     assert len(set(re.findall(r"process \d+", done.stdout))) == 2, done.stdout + done.stderr
 
@@ -102,7 +107,9 @@ def test_forks_limits_the_parallel_hosts(tmp_path):
 
 def test_an_interrupted_loop_starts_no_further_item(tmp_path):
     os.mkfifo(gate := tmp_path / "gate")
-    with subprocess.Popen(command(tmp_path, LOOP), cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as run:
+    with subprocess.Popen(
+        command(tmp_path, LOOP), cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
+    ) as run:
         with gate.open("w"):  # returns once the first item runs
             run.send_signal(signal.SIGINT)
             assert any("interrupted" in line for line in run.stderr)

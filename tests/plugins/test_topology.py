@@ -1,4 +1,6 @@
-"""The topology lookup gives the same result for every inventory format, and names the host and variable at fault in a bad one."""
+"""The topology lookup gives the same result for every inventory format, and names the host and variable at fault in a
+bad one.
+"""
 
 import json
 
@@ -10,7 +12,10 @@ from holdfast_ops.topology import Topology
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
 
-EAST = {f"e{zone}": {"ansible_host": f"192.0.2.{zone}", "zone": zone, "node_number": number} for zone, number in ((3, 4), (1, 1), (2, 2))}
+EAST = {
+    f"e{zone}": {"ansible_host": f"192.0.2.{zone}", "zone": zone, "node_number": number}
+    for zone, number in ((3, 4), (1, 1), (2, 2))
+}
 WEST = {"w1": {"ansible_host": "198.51.100.1", "zone": 1}}
 GROUPS = {
     "zones": {"children": {"region_east": {"hosts": EAST}, "region_west": {"hosts": WEST}}},
@@ -39,14 +44,20 @@ SCRIPT = {
     "region_west": [*WEST],
     "operations": ["e1"],
     "monitors": ["e1", "w1"],
-    "_meta": {"hostvars": {name: host | {"node_number": str(host.get("node_number", 1))} for name, host in (EAST | WEST).items()}},
+    "_meta": {
+        "hostvars": {
+            name: host | {"node_number": str(host.get("node_number", 1))} for name, host in (EAST | WEST).items()
+        }
+    },
 }
 CONSTRUCTED = {
     "plugin": "ansible.builtin.constructed",
     "keyed_groups": [{"key": "site", "prefix": "region", "parent_group": "zones"}],
     "groups": {"operations": "inventory_hostname == 'e1'", "monitors": "zone == 1"},
 }
-UNGROUPED = {name: host | {"site": site} for site, hosts in (("east", EAST), ("west", WEST)) for name, host in hosts.items()}
+UNGROUPED = {
+    name: host | {"site": site} for site, hosts in (("east", EAST), ("west", WEST)) for name, host in hosts.items()
+}
 RELEASED = {"given_groups": GROUPS, "regions": "{{ lookup('given_regions', given_groups.zones.children) }}"}
 FORMATS = {
     "yaml": {"hosts.yml": {"all": {"children": GROUPS}}},
@@ -74,22 +85,32 @@ def run(place, files, tasks, *arguments):
 
 
 def equal(**expected):
-    return {"ansible.builtin.assert": {"that": [f"{name.replace('__', '.')} == {value!r}" for name, value in expected.items()]}}
+    return {
+        "ansible.builtin.assert": {
+            "that": [f"{name.replace('__', '.')} == {value!r}" for name, value in expected.items()]
+        }
+    }
 
 
 @pytest.mark.parametrize("form", FORMATS)
 def test_every_inventory_format_gives_the_same_topology(tmp_path, form):
     regions = {
         "east": {
-            "nodes": [{"name": f"db_g{n}", "host": f"e{z}", "address": f"192.0.2.{z}", "port": 6379} for z, n in ((1, 1), (2, 2), (3, 4))],
+            "nodes": [
+                {"name": f"db_g{n}", "host": f"e{z}", "address": f"192.0.2.{z}", "port": 6379}
+                for z, n in ((1, 1), (2, 2), (3, 4))
+            ],
             "edges": [{"zone": zone, "host": f"e{zone}", "address": f"192.0.2.{zone}"} for zone in (1, 2, 3)],
         },
         "west": {
-            "nodes": [{"name": f"db_g{n}", "host": "w1", "address": "198.51.100.1", "port": 6378 + n} for n in (1, 2, 4)],
+            "nodes": [
+                {"name": f"db_g{n}", "host": "w1", "address": "198.51.100.1", "port": 6378 + n} for n in (1, 2, 4)
+            ],
             "edges": [{"zone": 1, "host": "w1", "address": "198.51.100.1"}],
         },
     }
-    # Ansible evaluates another host's variables without hostvars. That case comes first, before the lookup has cached anything.
+    # Ansible evaluates another host's variables without hostvars. That case comes first, before the lookup has cached
+    # anything.
     tasks = [
         equal(hostvars__w1__regions=regions, hostvars__e1__logs_senders=["e3", "e1", "e2"]),
         equal(regions=regions, region_active_at_first="east", logs_collector={"name": "e1", "address": "192.0.2.1"}),
@@ -100,7 +121,11 @@ def test_every_inventory_format_gives_the_same_topology(tmp_path, form):
 
 def test_extra_variables_and_add_host_change_the_topology(tmp_path):
     added = {"ansible.builtin.add_host": {"name": "w1", "ansible_host": "198.51.100.9"}}
-    tasks = [equal(node_addresses=["198.51.100.1", "192.0.2.1"]), added, equal(node_addresses=["198.51.100.9", "192.0.2.1"])]
+    tasks = [
+        equal(node_addresses=["198.51.100.1", "192.0.2.1"]),
+        added,
+        equal(node_addresses=["198.51.100.9", "192.0.2.1"]),
+    ]
     run(tmp_path, FORMATS["yaml"], tasks, "-e", "main_region=west")
 
 
@@ -127,5 +152,7 @@ def test_a_bad_inventory_is_refused(host, groups, named):
 
 
 def test_preflight_refuses_an_inventory_without_the_groups(tmp_path):
-    done = playbook("playbooks/preflight.yml", "-i", write(tmp_path, {"hosts.ini": "[servers]\ne1 ansible_host=127.0.0.1 zone=a\n"}))
+    done = playbook(
+        "playbooks/preflight.yml", "-i", write(tmp_path, {"hosts.ini": "[servers]\ne1 ansible_host=127.0.0.1 zone=a\n"})
+    )
     assert done.returncode == 2 and "group zones" in done.stdout, done.stdout

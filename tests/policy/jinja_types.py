@@ -12,7 +12,18 @@ from typing import Any, TypedDict, Union, get_args, get_origin, get_type_hints, 
 from jinja2 import nodes
 
 #: Filters whose result has the type of their input. JSON text has the type of its content.
-SAME_TYPE = {"default", "from_json", "list", "reject", "rejectattr", "reverse", "select", "selectattr", "sort", "unique"}
+SAME_TYPE = {
+    "default",
+    "from_json",
+    "list",
+    "reject",
+    "rejectattr",
+    "reverse",
+    "select",
+    "selectattr",
+    "sort",
+    "unique",
+}
 ONE_ELEMENT = {"first", "last", "max", "min"}
 hints = functools.cache(get_type_hints)
 

@@ -39,7 +39,9 @@ def break_tree(root: Path, name: str, old: str, new: str) -> Path:
 
 
 def rule_tests(rules: list[Rule], good: dict[str, str], breaks: list[Break]) -> tuple[Callable[..., None], ...]:
-    """Three tests: the project passes each rule, so does the `good` tree, and each of the `breaks` makes its rule fail."""
+    """Three tests: the project passes each rule, so does the `good` tree, and each of the `breaks` makes its rule
+    fail.
+    """
     assert {rule for rule, *_ in breaks} == set(rules), "every rule needs a negative control"
     each_rule = pytest.mark.parametrize("rule", rules, ids=lambda rule: rule.__name__)
     ids = [f"{rule.__name__}-{number}" for number, (rule, *_) in enumerate(breaks)]

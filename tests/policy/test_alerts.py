@@ -12,7 +12,12 @@ from tests.support import ROOT
 
 GENERATOR = runpy.run_path(str(ROOT / "cli/holdfast_cli/dev/alert_pages.py"))
 RULES, PAGES, CODES = (GENERATOR[name] for name in ("RULES", "PAGES", "CODES"))
-ALERTS = {rule["alert"] for group in yaml.safe_load((ROOT / RULES).read_text())["groups"] for rule in group["rules"] if "alert" in rule}
+ALERTS = {
+    rule["alert"]
+    for group in yaml.safe_load((ROOT / RULES).read_text())["groups"]
+    for rule in group["rules"]
+    if "alert" in rule
+}
 
 
 def outdated(root: Path) -> set[str]:
@@ -44,7 +49,11 @@ def test_drift_is_detected(tmp_path, file, old, new, expected):
 
 
 def test_every_page_belongs_to_an_alert_or_finding_and_has_all_sections():
-    pages = {page.stem: re.findall(r"^## (.*)", page.read_text(), re.M) for page in (ROOT / PAGES).glob("*.md") if page.stem != "README"}
+    pages = {
+        page.stem: re.findall(r"^## (.*)", page.read_text(), re.M)
+        for page in (ROOT / PAGES).glob("*.md")
+        if page.stem != "README"
+    }
     assert pages.keys() <= ALERTS | runpy.run_path(str(ROOT / CODES))["CODES"].keys()
     assert pages == {name: ["Severity", "Impact", "Diagnosis", "Mitigation", "False positives"] for name in pages}
 

@@ -12,12 +12,22 @@ def diagnosis_deploys_nothing(root):
     return [
         f"{page.name}: {command}"
         for page in root.glob("docs/alerts/*.md")
-        for command in re.findall(r"holdfast-deploy [^`\n]*", page.read_text().partition("## Diagnosis")[2].partition("## Mitigation")[0])
+        for command in re.findall(
+            r"holdfast-deploy [^`\n]*", page.read_text().partition("## Diagnosis")[2].partition("## Mitigation")[0]
+        )
         if not READ_ONLY.search(command)
     ]
 
 
 PAGE = "docs/alerts/A.md"
-GOOD = {PAGE: "## Diagnosis\n$ holdfast-deploy site --check\n`holdfast-deploy run find_slow -i x`\n## Mitigation\n$ holdfast-deploy site\n"}
-BREAKS: list[Break] = [(diagnosis_deploys_nothing, PAGE, " --check", ""), (diagnosis_deploys_nothing, PAGE, "-i x", "-e out=a1")]
+GOOD = {
+    PAGE: (
+        "## Diagnosis\n$ holdfast-deploy site --check\n`holdfast-deploy run find_slow -i x`\n## Mitigation\n"
+        "$ holdfast-deploy site\n"
+    )
+}
+BREAKS: list[Break] = [
+    (diagnosis_deploys_nothing, PAGE, " --check", ""),
+    (diagnosis_deploys_nothing, PAGE, "-i x", "-e out=a1"),
+]
 test_project, test_good_tree, test_control = rule_tests([diagnosis_deploys_nothing], GOOD, BREAKS)

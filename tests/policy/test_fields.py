@@ -82,7 +82,9 @@ def fields_are_declared(root: Path) -> list[str]:
     declared = {name: resolve(output["type"]) for name, output in outputs.items() if "type" in output}
     shared = PRIVATE | declared
     local: dict[Path, dict[str, Any]] = defaultdict(dict)  # two runbooks may each have their own `plan`
-    pending = [(file, one, set(re.findall(r"\w+", " ".join([one.text, *one.loops.values()])))) for file, one in sources(root)]
+    pending = [
+        (file, one, set(re.findall(r"\w+", " ".join([one.text, *one.loops.values()])))) for file, one in sources(root)
+    ]
     violations: dict[tuple[Path, str], list[str]] = {}
     # Parsing is slow, so each round takes only the expressions that mention a name whose type has just become known.
     learnt = {*shared, *filter_types()}

@@ -11,7 +11,9 @@ from tests.support import ROOT
 from tests.support.role_sources import load
 
 REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # may be empty when its feature is off
-LOOKS_SECRET = re.compile(r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S)
+LOOKS_SECRET = re.compile(
+    r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S
+)
 CONTAINERS = "inventories/lab/group_vars/all/containers.yml"
 EXAMPLE_ADDRESS = re.compile(r"192\.0\.2\.\d+|198\.51\.100\.\d+|203\.0\.113\.\d+|127\.0\.0\.1")
 
@@ -40,7 +42,11 @@ def values(variables: Any, name: str = "") -> Iterator[tuple[str, Any]]:
 
 def lab_settings_have_reasons(root: Path) -> list[str]:
     lines = (root / CONTAINERS).read_text().splitlines()
-    return [f"no comment explains {line}" for above, line in pairwise(["", *lines]) if line[:1].isalpha() and not above.startswith("#")]
+    return [
+        f"no comment explains {line}"
+        for above, line in pairwise(["", *lines])
+        if line[:1].isalpha() and not above.startswith("#")
+    ]
 
 
 def main_options(spec: Path) -> dict[str, dict[str, Any]]:
@@ -50,11 +56,15 @@ def main_options(spec: Path) -> dict[str, dict[str, Any]]:
 def sets_what_roles_require(root: Path) -> list[str]:
     """Every required role option is set by the inventory or by a playbook."""
     given = {name for variables in variable_files(root).values() for name in variables}
-    given |= set(re.findall(r"^ +(\w+):", "".join(path.read_text() for path in (root / "playbooks").glob("*.yml")), re.M))
+    given |= set(
+        re.findall(r"^ +(\w+):", "".join(path.read_text() for path in (root / "playbooks").glob("*.yml")), re.M)
+    )
     violations = []
     for spec in sorted(root.glob("roles/*/meta/argument_specs.yml")):
         violations += [
-            f"{name} is required and not set" for name, option in main_options(spec).items() if option.get("required") and name not in given
+            f"{name} is required and not set"
+            for name, option in main_options(spec).items()
+            if option.get("required") and name not in given
         ]
     return violations
 
@@ -70,7 +80,9 @@ def secrets_come_from_the_vault(root: Path) -> list[str]:
                 if not reference or not (reference[1].startswith("vault_") or SECRET.search(reference[1])):
                     violations.append(f"{path.name}: {name} does not come from a vault_ variable")
         violations += [
-            f"{path.name}: {name} looks like a secret" for name, value in values(variables) if LOOKS_SECRET.fullmatch(str(value))
+            f"{path.name}: {name} looks like a secret"
+            for name, value in values(variables)
+            if LOOKS_SECRET.fullmatch(str(value))
         ]
         violations += [
             f"{path.name}: {name} gives a vault_ variable a default"
@@ -81,13 +93,26 @@ def secrets_come_from_the_vault(root: Path) -> list[str]:
 
 
 def preflight_knows_switches_and_lists(root: Path) -> list[str]:
-    """Preflight must check the type of every boolean and string list, because a plain string would be misinterpreted."""
-    options = {name: option for spec in root.glob("roles/*/meta/argument_specs.yml") for name, option in main_options(spec).items()}
-    known = {name for play in load(root / "playbooks/preflight.yml") for names in play.get("vars", {}).values() for name in names}
+    """Preflight must check the type of every boolean and string list, because a plain string would be
+    misinterpreted.
+    """
+    options = {
+        name: option
+        for spec in root.glob("roles/*/meta/argument_specs.yml")
+        for name, option in main_options(spec).items()
+    }
+    known = {
+        name
+        for play in load(root / "playbooks/preflight.yml")
+        for names in play.get("vars", {}).values()
+        for name in names
+    }
     violations = []
     for variables in variable_files(root).values():
         for name, value in variables.items():
-            of_names = isinstance(value, list) and options.get(name, {}).get("elements") == "str" and "{{" not in str(value)
+            of_names = (
+                isinstance(value, list) and options.get(name, {}).get("elements") == "str" and "{{" not in str(value)
+            )
             if (isinstance(value, bool) or of_names) and name not in known:
                 violations.append(f"playbooks/preflight.yml does not check {name}")
     return violations
@@ -114,10 +139,13 @@ def holds_nothing_of_the_lab(root: Path) -> list[str]:
     for path in [production(root) / "hosts.yml", *variable_files(root)]:
         settings = re.sub(r"^\s*#.*$", "", path.read_text(), flags=re.M)
         violations += [
-            f"{path.name}: {found}" for found in re.findall(r"\blab[_-]\w+|\.lab\b|StrictHostKeyChecking|UserKnownHostsFile", settings)
+            f"{path.name}: {found}"
+            for found in re.findall(r"\blab[_-]\w+|\.lab\b|StrictHostKeyChecking|UserKnownHostsFile", settings)
         ]
         violations += [
-            f"{path.name}: {found}" for found in re.findall(r"\d+\.\d+\.\d+\.\d+", settings) if not EXAMPLE_ADDRESS.fullmatch(found)
+            f"{path.name}: {found}"
+            for found in re.findall(r"\d+\.\d+\.\d+\.\d+", settings)
+            if not EXAMPLE_ADDRESS.fullmatch(found)
         ]
     return violations
 
@@ -129,7 +157,11 @@ def nothing_is_latest(root: Path) -> list[str]:
         *root.glob("roles/**/*.j2"),
         *root.glob("roles/**/Dockerfile"),
     ]
-    return [f"{path.name} asks for the latest" for path in places if re.search(r"[:=@ ]latest\b", re.sub(r"#.*", "", path.read_text()))]
+    return [
+        f"{path.name} asks for the latest"
+        for path in places
+        if re.search(r"[:=@ ]latest\b", re.sub(r"#.*", "", path.read_text()))
+    ]
 
 
 RULES = [
@@ -168,7 +200,12 @@ BREAKS: list[Break] = [
     (secrets_come_from_the_vault, LAMP, "{{ vault_lamp_password }}", "{{ vault_lamp_password | default('x') }}"),
     (secrets_come_from_the_vault, f"{GROUP_VARS}/all/shade.yml", "else ''", "else 'x'"),
     (secrets_come_from_the_vault, LAMP, "lamp_user: bob", "vault_lamp_password: bob"),
-    (secrets_come_from_the_vault, "playbooks/group_vars/all.yml", "lamp_plug", "lamp_user: bob\nlamp_secret: x\nlamp_plug"),
+    (
+        secrets_come_from_the_vault,
+        "playbooks/group_vars/all.yml",
+        "lamp_plug",
+        "lamp_user: bob\nlamp_secret: x\nlamp_plug",
+    ),
     (secrets_come_from_the_vault, LAMP, "bob", "0123456789abcdef0123456789abcdef"),
     (secrets_come_from_the_vault, LAMP, "bob", "[{name: {deep: Zm9vYmFyQmF6MTIzNDU2Nzg5}}]"),
     (vault_is_encrypted, f"{GROUP_VARS}/all/vault.yml", "", "vault_lamp_password: x\n"),

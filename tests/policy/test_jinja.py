@@ -8,7 +8,9 @@ from tests.policy.rules import rule_tests
 from tests.support.role_sources import CONDITIONS, MESSAGES, load, strings
 
 LOOP = re.compile(r"\{%[-+]?\s*(for|macro)\b")
-MUTATION = re.compile(r"\{%[-+]?\s*(do\b|set\s+(_|\w+\.\w+)\s*=)|\{[{%].*\.(append|extend|insert|update|setdefault|pop|remove)\(", re.S)
+MUTATION = re.compile(
+    r"\{%[-+]?\s*(do\b|set\s+(_|\w+\.\w+)\s*=)|\{[{%].*\.(append|extend|insert|update|setdefault|pop|remove)\(", re.S
+)
 EXPRESSION = re.compile(r"\{\{(.*?)\}\}(?!\})|\{%(.*?)%\}", re.S)
 #: With whitespace collapsed, so that folding a line changes nothing.
 MAX_CHARACTERS = 200
@@ -27,7 +29,11 @@ def matches(root: Path, pattern: re.Pattern[str]) -> Iterator[tuple[Path, str]]:
 
 
 def loops_only_format_messages(root: Path) -> list[str]:
-    return [f"{path}: {key} has a Jinja loop or macro; use a filter" for path, key in matches(root, LOOP) if key not in MESSAGES]
+    return [
+        f"{path}: {key} has a Jinja loop or macro; use a filter"
+        for path, key in matches(root, LOOP)
+        if key not in MESSAGES
+    ]
 
 
 def expressions_mutate_nothing(root: Path) -> list[str]:

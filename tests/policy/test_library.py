@@ -1,4 +1,6 @@
-"""The deployment's Python has one home, lib/holdfast_ops, which commands and Ansible plugins reach through one bootstrap."""
+"""The deployment's Python has one home, lib/holdfast_ops, which commands and Ansible plugins reach through one
+bootstrap.
+"""
 
 import re
 from pathlib import Path
@@ -18,7 +20,12 @@ TYPES_ONLY = r"(?m)^if TYPE_CHECKING:.*\n(    .*\n)+"
 
 
 def grep(root: Path, directories: tuple[str, ...], pattern: str, ignore: str = "") -> list[str]:
-    files = [path for name in directories for path in root.glob(f"{name}/**/*") if path.is_file() and path.suffix in ("", ".py", ".yml")]
+    files = [
+        path
+        for name in directories
+        for path in root.glob(f"{name}/**/*")
+        if path.is_file() and path.suffix in ("", ".py", ".yml")
+    ]
     texts = {path: re.sub(ignore, "", path.read_text()) if ignore else path.read_text() for path in files}
     return [str(path.relative_to(root)) for path, text in texts.items() if re.search(pattern, text, re.M)]
 
@@ -42,20 +49,25 @@ def plugins_run_the_bootstrap(root: Path) -> list[str]:
         name
         for name in grep(root, ("plugins", "playbooks/action_plugins", "roles/*/*_plugins"), ours)
         if not name.startswith("plugins/ansible_patches/")
-        and f"parents[{name.count('/')}]}}/lib/bootstrap.py" not in re.split(ours, (root / name).read_text(), flags=re.M)[0]
+        and f"parents[{name.count('/')}]}}/lib/bootstrap.py"
+        not in re.split(ours, (root / name).read_text(), flags=re.M)[0]
     ]
 
 
 def roles_get_their_filters_from_common(root: Path) -> list[str]:
     dependent = grep(root, ("roles/*/meta",), r"^dependencies: \[_common\]")
     return [
-        role.name for role in roles(root) if f"roles/{role.name}/meta/main.yml" not in dependent or any(role.glob("filter_plugins/*.py"))
+        role.name
+        for role in roles(root)
+        if f"roles/{role.name}/meta/main.yml" not in dependent or any(role.glob("filter_plugins/*.py"))
     ]
 
 
 def quorum_is_defined_by_the_service(root: Path) -> list[str]:
     """Import holdfast.nodes.guard.VOTING and holdfast.nodes.status.majority instead."""
-    return grep(root, EVERYWHERE, r"""member['"], ['"]promoted|// 2\)? \+ 1|\b2 \* len\(\w+\) [<>]|len\(\w+\) \* 2 [<>]""")
+    return grep(
+        root, EVERYWHERE, r"""member['"], ['"]promoted|// 2\)? \+ 1|\b2 \* len\(\w+\) [<>]|len\(\w+\) \* 2 [<>]"""
+    )
 
 
 GOOD = {
@@ -68,7 +80,8 @@ GOOD = {
 BREAKS: list[Break] = [
     (imports_run_one_way, "lib/holdfast_ops/late.py", "", "def f():\n    import holdfast_cli.progress\n"),
     (imports_run_one_way, "plugins/lookup/plan.py", "holdfast_ops", "holdfast_cli"),
-    (imports_run_one_way, "roles/lamp/library/lamp.py", "", "from holdfast_ops import plan\n"),  # hosts do not have the library
+    # hosts do not have the library
+    (imports_run_one_way, "roles/lamp/library/lamp.py", "", "from holdfast_ops import plan\n"),
     (imports_run_one_way, "roles/lamp/library/lamp.py", "TYPE_CHECKING", "True"),
     (only_the_bootstrap_edits_the_import_path, "bin/tool", "", "sys.path.insert(0, 'cli')\n"),
     (plugins_run_the_bootstrap, "plugins/lookup/plan.py", "parents[2]", "parents[3]"),
@@ -85,7 +98,9 @@ test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests
 
 
 def symlinks(root: Path) -> set[str]:
-    return {str(path.relative_to(root)) for name in EVERYWHERE for path in (root / name).rglob("*") if path.is_symlink()}
+    return {
+        str(path.relative_to(root)) for name in EVERYWHERE for path in (root / name).rglob("*") if path.is_symlink()
+    }
 
 
 @pytest.mark.parametrize("target", ["lib/holdfast_ops", "lib/holdfast_ops/plan.py"])

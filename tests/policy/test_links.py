@@ -22,6 +22,10 @@ def links_resolve(root):
     return broken
 
 
-GOOD = {".gitignore": "", "README.md": "[a](docs/a.md#the-dns-records) [b](https://example.net/x)\n", "docs/a.md": "# The `DNS` records\n"}
+GOOD = {
+    ".gitignore": "",
+    "README.md": "[a](docs/a.md#the-dns-records) [b](https://example.net/x)\n",
+    "docs/a.md": "# The `DNS` records\n",
+}
 BREAKS = [(links_resolve, "docs/a.md", "records", "names"), (links_resolve, "README.md", "docs/a", "docs/b")]
 test_project_passes, test_valid_tree_passes, test_broken_tree_fails = rule_tests([links_resolve], GOOD, BREAKS)

@@ -1,6 +1,7 @@
 """Steps for the control machine must run locally, although inventory variables override `connection` and `become`.
 
-A step either targets `localhost`, whose variables plugins/vars/control_machine.py pins, or pins the same variables itself.
+A step either targets `localhost`, whose variables plugins/vars/control_machine.py pins, or pins the same variables
+itself.
 """
 
 import configparser
@@ -14,7 +15,11 @@ from tests.policy.rules import break_tree
 from tests.support import ROOT
 from tests.support.role_sources import load, tasks
 
-PINNED = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+PINNED = {
+    "ansible_connection": "local",
+    "ansible_become": False,
+    "ansible_python_interpreter": "{{ ansible_playbook_python }}",
+}
 
 
 def steps(root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
@@ -30,11 +35,19 @@ def steps(root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
 def local_steps_stay_local(root: Path) -> list[str]:
     settings = configparser.ConfigParser(interpolation=None)
     settings.read(root / "ansible.cfg")
-    violations = [] if settings["defaults"].get("vars_plugins") == "plugins/vars" else ["ansible.cfg: vars_plugins is not plugins/vars"]
+    violations = (
+        []
+        if settings["defaults"].get("vars_plugins") == "plugins/vars"
+        else ["ansible.cfg: vars_plugins is not plugins/vars"]
+    )
     for path, step in steps(root):
         where, given = f"{path.relative_to(root)}: {step.get('name')}", step.get("vars") or {}
         local = "local" in (step.get("connection"), given.get("ansible_connection"))
-        if local and "localhost" not in (step.get("hosts"), step.get("delegate_to")) and not PINNED.items() <= given.items():
+        if (
+            local
+            and "localhost" not in (step.get("hosts"), step.get("delegate_to"))
+            and not PINNED.items() <= given.items()
+        ):
             violations.append(f"{where}: runs locally for other hosts, and needs the vars {PINNED}")
         if "local_action" in step or step.get("delegate_to") in ("127.0.0.1", "::1"):
             violations.append(f"{where}: write delegate_to: localhost")

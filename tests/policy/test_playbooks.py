@@ -1,4 +1,6 @@
-"""Structure rules for playbooks, which describe a desired state, and runbooks, which follow a fixed sequence of phases."""
+"""Structure rules for playbooks, which describe a desired state, and runbooks, which follow a fixed sequence of
+phases.
+"""
 
 import re
 from pathlib import Path
@@ -39,7 +41,11 @@ def plays_have_tags(root: Path) -> list[str]:
             listed = [role for role in play.get("roles", []) if not (isinstance(role, dict) and role.get("tags"))]
             if not play.get("tags") and (listed or not play.get("roles")):
                 violations.append(f"{path.name}: {play.get('name')!r} has no tags")
-            violations += [f"{path.name}: the task {task.get('name')!r} has tags" for task in play.get("tasks", []) if "tags" in task]
+            violations += [
+                f"{path.name}: the task {task.get('name')!r} has tags"
+                for task in play.get("tasks", [])
+                if "tags" in task
+            ]
     return violations
 
 
@@ -64,7 +70,8 @@ def runbooks_have_their_phases(root: Path) -> list[str]:
         for match in found:
             if match[2] not in PHASES or PHASES.index(match[2]) + 1 != int(match[1]):
                 violations.append(
-                    f"{path.name}: {match[0]!r} is no phase; they are " + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1))
+                    f"{path.name}: {match[0]!r} is no phase; they are "
+                    + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1))
                 )
         names = [play.get("name") for play in load(path)]
         violations += [f"{path.name}: several plays are named {name!r}" for name in set(names) if names.count(name) > 1]
@@ -77,22 +84,35 @@ def runbooks_have_their_phases(root: Path) -> list[str]:
 
 
 def runbooks_begin_with_their_arguments(root: Path) -> list[str]:
-    """The first play validates the arguments without contacting a host. No group, argument, tag or missing plugin may bypass it."""
+    """The first play validates the arguments without contacting a host.
+
+    No group, argument, tag or missing plugin may bypass it.
+    """
     violations = []
     for path in runbooks(root):
         first = load(path)[0]
         task = (first.get("tasks") or [{}])[0]
-        if task.get("ansible.builtin.import_role") != {"name": "evidence", "tasks_from": "arguments"} or task.get("run_once") is not True:
-            violations.append(f"{path.name}: does not begin with role evidence, tasks_from: arguments, and run_once: true")
+        if (
+            task.get("ansible.builtin.import_role") != {"name": "evidence", "tasks_from": "arguments"}
+            or task.get("run_once") is not True
+        ):
+            violations.append(
+                f"{path.name}: does not begin with role evidence, tasks_from: arguments, and run_once: true"
+            )
         if "runbook_arguments" not in first.get("vars", {}):
             violations.append(f"{path.name}: the first play does not declare runbook_arguments")
         if (first.get("hosts"), first.get("any_errors_fatal"), first.get("tags")) != ("all", True, "always"):
-            violations.append(f"{path.name}: the first play is not for hosts: all, with any_errors_fatal: true and tags: always")
+            violations.append(
+                f"{path.name}: the first play is not for hosts: all, with any_errors_fatal: true and tags: always"
+            )
     return violations
 
 
 def phases_of_one_play_end_together(root: Path) -> list[str]:
-    """The gate acts only between plays. Within a play, only any_errors_fatal stops the other hosts from starting the next phase."""
+    """The gate acts only between plays.
+
+    Within a play, only any_errors_fatal stops the other hosts from starting the next phase.
+    """
     violations = []
     for path in runbooks(root):
         for play in load(path):
@@ -112,8 +132,12 @@ def runbooks_leave_evidence(root: Path) -> list[str]:
                 used = task.get("ansible.builtin.import_role") or {}
                 if used.get("name") == "evidence":
                     entered.append(used.get("tasks_from", "main"))
-        needed = ["open", "close"] + (["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else [])
-        violations += [f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered]
+        needed = ["open", "close"] + (
+            ["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else []
+        )
+        violations += [
+            f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered
+        ]
     return violations
 
 
@@ -122,10 +146,16 @@ def runbooks_have_their_header(root: Path) -> list[str]:
     for path in runbooks(root):
         text = path.read_text()
         header = "".join(line for line in text.splitlines(keepends=True) if line.startswith("#"))
-        violations += [f"{path.name}: the header has no '{part}:'" for part in HEADER if not re.search(rf"^# {part}: \S", header, re.M)]
+        violations += [
+            f"{path.name}: the header has no '{part}:'"
+            for part in HEADER
+            if not re.search(rf"^# {part}: \S", header, re.M)
+        ]
         inverse = re.search(r"^# Rollback: (\S+\.yml)", header, re.M)
         if not inverse or not ((root / "runbooks" / inverse[1]).is_file() or (root / inverse[1]).is_file()):
-            violations.append(f"{path.name}: the inverse is no file in runbooks/ and none from the top (such as playbooks/site.yml)")
+            violations.append(
+                f"{path.name}: the inverse is no file in runbooks/ and none from the top (such as playbooks/site.yml)"
+            )
         if f"holdfast-deploy run {path.stem} -i " not in header:
             violations.append(f"{path.name}: the header has no command that runs this file")
     return violations
@@ -141,9 +171,17 @@ def runbooks_read_what_is_set(root: Path) -> list[str]:
             inside = list(tasks(play.get("tasks")))
             given = {name for task in inside for name in (*(task.get("vars") or {}), task.get("register"))}
             used = {(task.get("ansible.builtin.import_role") or {}).get("name") for task in inside} - {None}
-            own = {name for role in used if (kept := root / f"roles/{role}/vars/main.yml").is_file() for name in load(kept) or {}}
+            own = {
+                name
+                for role in used
+                if (kept := root / f"roles/{role}/vars/main.yml").is_file()
+                for name in load(kept) or {}
+            }
             named = set(re.findall(r"\b__[a-z]\w*", str(play.get("tasks"))))
-            violations += [f"{path.name}: nothing has set {name} in {play.get('name')!r}" for name in sorted(named - facts - given - own)]
+            violations += [
+                f"{path.name}: nothing has set {name} in {play.get('name')!r}"
+                for name in sorted(named - facts - given - own)
+            ]
     return violations
 
 
@@ -206,7 +244,9 @@ GOOD = {
     - ansible.builtin.import_role: {name: evidence, tasks_from: close}
 """,
 }
-GOOD["runbooks/open.yml"] = GOOD["runbooks/close.yml"].replace("run close", "run open").replace("open.yml\n#", "close.yml\n#")
+GOOD["runbooks/open.yml"] = (
+    GOOD["runbooks/close.yml"].replace("run close", "run open").replace("open.yml\n#", "close.yml\n#")
+)
 BREAKS: list[Break] = [
     (site_only_imports, "playbooks/site.yml", "zones.yml", "nothing.yml"),
     (site_only_imports, "playbooks/site.yml", "ansible.builtin.import_playbook: zones.yml", "hosts: all"),
@@ -221,7 +261,12 @@ BREAKS: list[Break] = [
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "hosts: all", "hosts: zones"),
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "  tags: always\n", ""),
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "runbook_arguments", "arguments"),
-    (phases_of_one_play_end_together, "runbooks/close.yml", "hosts: zones\n  any_errors_fatal: true\n", "hosts: zones\n"),
+    (
+        phases_of_one_play_end_together,
+        "runbooks/close.yml",
+        "hosts: zones\n  any_errors_fatal: true\n",
+        "hosts: zones\n",
+    ),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: open", "tasks_from: preflight"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: close", "tasks_from: record"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: confirm", "tasks_from: record"),

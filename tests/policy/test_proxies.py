@@ -1,4 +1,7 @@
-"""Requests to Holdfast's hosts must set use_proxy: false. Ansible obeys https_proxy, and Python ignores CIDR ranges in no_proxy."""
+"""Requests to Holdfast's hosts must set use_proxy: false.
+
+Ansible obeys https_proxy, and Python ignores CIDR ranges in no_proxy.
+"""
 
 from pathlib import Path
 
@@ -20,4 +23,6 @@ def test_project_passes():
 
 
 def test_broken_tree_fails(tree):
-    assert requests_use_no_proxy(tree({"roles/lamp/tasks/main.yml": "- {name: Ask, ansible.builtin.uri: {url: x}}"})) != []
+    assert (
+        requests_use_no_proxy(tree({"roles/lamp/tasks/main.yml": "- {name: Ask, ansible.builtin.uri: {url: x}}"})) != []
+    )

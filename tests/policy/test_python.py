@@ -1,4 +1,6 @@
-"""Import rules for app/: imports follow the layers, and the algorithms do no I/O, so that simulators can run them unchanged."""
+"""Import rules for app/: imports follow the layers, and the algorithms do no I/O, so that simulators can run them
+unchanged.
+"""
 
 import ast
 from pathlib import Path
@@ -21,10 +23,25 @@ slow agent
 cli
 __main__
 """
-PURE = {"cp.registers", "cp.ballot", "cp.listing", "ap.positions", "versions", "kinds", "nodes.breaker", "nodes.guard", "keys"}
+PURE = {
+    "cp.registers",
+    "cp.ballot",
+    "cp.listing",
+    "ap.positions",
+    "versions",
+    "kinds",
+    "nodes.breaker",
+    "nodes.guard",
+    "keys",
+}
 PURE |= {"cp.damage", "cp.fast_ballot", "nodes.trust"}
 PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # the algorithms' input and output types
-IMPURE = set("asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib uuid".split())
+IMPURE = set(
+    (
+        "asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib "
+        "uuid"
+    ).split()
+)
 FLASK = {"server.api", "server.fast_path", "server.worker"}
 REDIS = {"nodes.link"}
 
@@ -36,7 +53,9 @@ def modules(root: Path) -> dict[str, Path]:
 
 
 def imports(known: dict[str, Path], name: str) -> tuple[set[str], set[str]]:
-    """Return (holdfast modules, top-level external packages) that module ``name`` imports, including inside functions."""
+    """Return (holdfast modules, top-level external packages) that module ``name`` imports, including inside
+    functions.
+    """
     own: set[str] = set()
     foreign: set[str] = set()
     for node in ast.walk(ast.parse(known[name].read_text())):
@@ -62,7 +81,9 @@ def algorithms_are_pure(root: Path) -> list[str]:
     for name in known:
         if name in PURE:
             own, foreign = imports(known, name)
-            violations += [f"{name} is an algorithm and imports {other}" for other in sorted(foreign & IMPURE | own - PURE_MAY_USE)]
+            violations += [
+                f"{name} is an algorithm and imports {other}" for other in sorted(foreign & IMPURE | own - PURE_MAY_USE)
+            ]
     return violations
 
 
@@ -75,7 +96,11 @@ def imports_run_one_way(root: Path) -> list[str]:
             violations.append(f"{place} has no place in ORDER")
             continue
         others = {other.split(".")[0] for other in imports(known, name)[0]} - {place}
-        violations += [f"{name} imports {other}, which is not below {place}" for other in others if level.get(other, 99) >= level[place]]
+        violations += [
+            f"{name} imports {other}, which is not below {place}"
+            for other in others
+            if level.get(other, 99) >= level[place]
+        ]
     return sorted(violations)
 
 
@@ -114,7 +139,12 @@ BREAKS: list[Break] = [
     (algorithms_are_pure, f"{SOURCE}/versions.py", "itertools", "time"),
     (algorithms_are_pure, f"{SOURCE}/versions.py", "import itertools", "def f():\n    from random import random"),
     (algorithms_are_pure, f"{SOURCE}/cp/registers.py", "from . import contract", "from ..nodes import link"),
-    (algorithms_are_pure, f"{SOURCE}/cp/registers.py", "from ..versions import Tag", "from holdfast.settings import Settings"),
+    (
+        algorithms_are_pure,
+        f"{SOURCE}/cp/registers.py",
+        "from ..versions import Tag",
+        "from holdfast.settings import Settings",
+    ),
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "..nodes.link", "..server.api"),
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "..nodes.link", "..ap.positions"),  # CP and AP are independent
     (imports_run_one_way, f"{SOURCE}/cp/service.py", "from ..nodes.link import y", "import holdfast.server"),

@@ -32,9 +32,15 @@ RENAMES = [
 
 def lost_names(root: Path) -> set[tuple[str, str]]:
     env = os.environ | {"PYTHONPATH": "app/src:cli:client/src:lib"}
-    current = yaml.safe_load(subprocess.check_output([sys.executable, "tests/support/public_names.py"], cwd=root, env=env))
+    current = yaml.safe_load(
+        subprocess.check_output([sys.executable, "tests/support/public_names.py"], cwd=root, env=env)
+    )
     released = load(ROOT / "tests/policy/released_names.yml")
-    return {(scope, name) for scope, names in released.items() for name in set(names.split()) - set(current.get(scope, "").split())}
+    return {
+        (scope, name)
+        for scope, names in released.items()
+        for name in set(names.split()) - set(current.get(scope, "").split())
+    }
 
 
 def test_no_released_name_is_lost():

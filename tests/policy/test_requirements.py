@@ -27,20 +27,28 @@ def collections_match(root: Path, installed: Path = COLLECTIONS) -> list[str]:
         manifest = installed / item["name"].replace(".", "/") / "MANIFEST.json"
         version = json.loads(manifest.read_text())["collection_info"]["version"] if manifest.is_file() else "nowhere"
         if version == "nowhere" or version not in SpecifierSet(item["version"]):
-            violations.append(f"{item['name']} is {item.get('version')} in requirements.yml and {version} in the ansible package")
+            violations.append(
+                f"{item['name']} is {item.get('version')} in requirements.yml and {version} in the ansible package"
+            )
     return violations
 
 
 def used_collections_are_required(root: Path) -> list[str]:
-    text = "".join(path.read_text() for folder in ("roles", "playbooks", "runbooks") for path in (root / folder).rglob("*.yml"))
-    used = set(re.findall(r"^\s*(?:- )?((?:community|ansible|containers)\.\w+)\.\w+:", text, re.M)) - {"ansible.builtin"}
+    text = "".join(
+        path.read_text() for folder in ("roles", "playbooks", "runbooks") for path in (root / folder).rglob("*.yml")
+    )
+    used = set(re.findall(r"^\s*(?:- )?((?:community|ansible|containers)\.\w+)\.\w+:", text, re.M)) - {
+        "ansible.builtin"
+    }
     named = {item["name"] for item in load(root / "requirements.yml")["collections"]}
     return [f"{name} is used and not in requirements.yml" for name in sorted(used - named)]
 
 
 def entries(text: str) -> list[str]:
     """The requirements of a lock file, each with its options on one line."""
-    lines = [line for line in text.replace("\\\n", " ").splitlines() if line.strip() and not line.lstrip().startswith("#")]
+    lines = [
+        line for line in text.replace("\\\n", " ").splitlines() if line.strip() and not line.lstrip().startswith("#")
+    ]
     return [line for line in lines if not line.startswith("-")]
 
 
@@ -68,9 +76,13 @@ def unlocked(root: Path, lines: list[str]) -> list[str]:
     violations = []
     for python in PYTHONS:
         environment = {"python_version": python, "python_full_version": f"{python}.0"}
-        needed, locked = ([each for each in group if not each.marker or each.marker.evaluate(environment)] for group in (wanted, lock))
+        needed, locked = (
+            [each for each in group if not each.marker or each.marker.evaluate(environment)] for group in (wanted, lock)
+        )
         for name in {each.name for each in wanted}:
-            required, found = ([str(each.specifier) for each in group if each.name == name] for group in (needed, locked))
+            required, found = (
+                [str(each.specifier) for each in group if each.name == name] for group in (needed, locked)
+            )
             if len(found) != 1 or required not in (found, [""]):
                 violations.append(f"{name} on Python {python}: {required} is required, {found} is in requirements.txt")
     return violations
@@ -103,12 +115,21 @@ def test_the_patches_accept_exactly_the_pinned_dependency_versions():
         assert {(int(major), int(minor)) for major, minor in pinned} == series
 
 
-RULES = [collections_match, used_collections_are_required, locks_are_hashed, pins_are_locked, the_package_needs_the_same]
+RULES = [
+    collections_match,
+    used_collections_are_required,
+    locks_are_hashed,
+    pins_are_locked,
+    the_package_needs_the_same,
+]
 
 HASH = "--hash=sha256:" + "0" * 64
 GOOD = {
     "requirements.yml": "collections:\n"
-    + "".join(f"  - {{name: {c['name']}, version: '{c['version']}'}}\n" for c in load(ROOT / "requirements.yml")["collections"]),
+    + "".join(
+        f"  - {{name: {c['name']}, version: '{c['version']}'}}\n"
+        for c in load(ROOT / "requirements.yml")["collections"]
+    ),
     "roles/lamp/tasks/main.yml": "- name: x\n  community.docker.docker_image:\n",
     "playbooks/site.yml": "",
     "runbooks/x.yml": "",

@@ -1,4 +1,6 @@
-"""Roles are used through their inputs (meta/argument_specs.yml) and outputs (meta/outputs.yml), and include each other one way."""
+"""Roles are used through their inputs (meta/argument_specs.yml) and outputs (meta/outputs.yml), and include each other
+one way.
+"""
 
 import functools
 import graphlib
@@ -14,7 +16,8 @@ from tests.support.role_sources import load, role_tasks, roles, specs, strings, 
 
 #: A use of hostvars, and the variable that is read from it, if the expression names one.
 HOSTVARS = re.compile(r"\bhostvars\b(?:(?:,\s*\[?|\)\s*\|\s*(?:\w+attr\(|map\(attribute=))'(\w+))?")
-#: What roles may read from other hosts besides their own variables, outputs and connection settings. "" is an unnamed variable.
+#: What roles may read from other hosts besides their own variables, outputs and connection settings. "" is an unnamed
+#: variable.
 OTHER_HOSTS_VARIABLES = {
     ("evidence", "app_api_tokens"),  # the check for a stale checkout compares the tokens of all hosts
     ("membership", "upkeep_names_seconds"),  # a leaving host is no longer in the inventory, so it borrows the value
@@ -37,11 +40,16 @@ def included(task: dict[str, Any], kind: str) -> Any:
 
 def facts(listed: Iterable[dict[str, Any]]) -> set[str]:
     """The variables that the tasks leave behind."""
-    return {name for task in listed for name in (task.get("register"), *task.get("ansible.builtin.set_fact", ())) if name}
+    return {
+        name for task in listed for name in (task.get("register"), *task.get("ansible.builtin.set_fact", ())) if name
+    }
 
 
 def local_variables(task: dict[str, Any]) -> set[str]:
-    return {*task.get("vars", ()), *(name for key, name in task.get("loop_control", {}).items() if key.endswith("_var"))}
+    return {
+        *task.get("vars", ()),
+        *(name for key, name in task.get("loop_control", {}).items() if key.endswith("_var")),
+    }
 
 
 def entry_point_tasks(role: Path, file: str) -> Iterator[dict[str, Any]]:
@@ -82,24 +90,37 @@ def private_variables_are_set_and_read(root: Path) -> list[str]:
     for role in roles(root):
         files = [load(path) for folder in ("tasks", "handlers") for path in role.glob(f"{folder}/*.yml")]
         steps, variables = [task for file in files for task in tasks(file)], mapping(role / "vars/main.yml")
-        written = facts(steps).union(variables, *map(local_variables, steps), *(task.get("ansible.builtin.add_host", ()) for task in steps))
-        texts = [text for key, text in strings([files, variables, mapping(role / "defaults/main.yml")]) if key != "register"]
+        written = facts(steps).union(
+            variables, *map(local_variables, steps), *(task.get("ansible.builtin.add_host", ()) for task in steps)
+        )
+        texts = [
+            text for key, text in strings([files, variables, mapping(role / "defaults/main.yml")]) if key != "register"
+        ]
         texts += [path.read_text() for path in role.rglob("*.j2")]
         read = set(re.findall(rf"__{role.name}_\w+", " ".join(texts)))
-        unread = {name for name in written - read if name.startswith("__") and not any(name in source for source in library)}
-        violations += [f"{name} is read and never set" for name in read - written] + [f"{name} is set and never read" for name in unread]
+        unread = {
+            name for name in written - read if name.startswith("__") and not any(name in source for source in library)
+        }
+        violations += [f"{name} is read and never set" for name in read - written] + [
+            f"{name} is set and never read" for name in unread
+        ]
     return violations
 
 
 def public_variables_exist(root: Path) -> list[str]:
-    """A name with a role's prefix is an input, an output or a play's variable. `default()` would hide a misspelt one."""
+    """A name with a role's prefix is an input, an output or a play's variable.
+
+    `default()` would hide a misspelt one.
+    """
     known = set_by_plays(root).union(*map(specs, roles(root)), *map(outputs, roles(root)))
     prefixed = re.compile(rf"\b(?:{'|'.join(role.name for role in roles(root))})_\w+")
     violations = []
     for file, text in templates(root, messages=True):
         if unknown := set(prefixed.findall(text)) - known:
             names = [*jinja2.Environment(autoescape=True).parse(text).find_all(jinja2.nodes.Name)]
-            read = {node.name for node in names} - {node.name for node in names if node.ctx != "load"} | set(HOSTVARS.findall(text))
+            read = {node.name for node in names} - {node.name for node in names if node.ctx != "load"} | set(
+                HOSTVARS.findall(text)
+            )
             violations += [f"{file}: {name} is not declared" for name in unknown & read]
     return violations
 
@@ -132,9 +153,13 @@ def outputs_are_set_by_their_entry_point(root: Path) -> list[str]:
             if not steps or name not in facts(steps).union(mapping(role / "vars/main.yml")):
                 violations.append(f"{role.name}: {output['from']} does not set {name}")
             if name in taken or not re.fullmatch(rf"{role.name}_[a-z_0-9]+", name):
-                violations.append(f"{role.name}: output {name} needs a snake_case {role.name}_ name that no input or play uses")
+                violations.append(
+                    f"{role.name}: output {name} needs a snake_case {role.name}_ name that no input or play uses"
+                )
             if output.keys() - {"type"} != {"from", "description"}:
-                violations.append(f"{role.name}: output {name} has the keys {list(output)}; quote a description that has a comma")
+                violations.append(
+                    f"{role.name}: output {name} has the keys {list(output)}; quote a description that has a comma"
+                )
     return violations
 
 
@@ -153,12 +178,23 @@ def other_hosts_are_read_through_interfaces(root: Path) -> list[str]:
     for file, text in templates(root, messages=True):
         place, role, *_ = file.split("/")
         for name in HOSTVARS.findall(text) if place == "roles" else ():
-            if not (name in public or name.startswith(("ansible_", f"{role}_", f"__{role}_")) or (role, name) in OTHER_HOSTS_VARIABLES):
-                violations.append(f"{file}: reads {name or 'unnamed variables'} from other hosts; take an input instead")
+            if not (
+                name in public
+                or name.startswith(("ansible_", f"{role}_", f"__{role}_"))
+                or (role, name) in OTHER_HOSTS_VARIABLES
+            ):
+                violations.append(
+                    f"{file}: reads {name or 'unnamed variables'} from other hosts; take an input instead"
+                )
     return violations
 
 
-MAIN, READ, OUTPUTS, SITE = "roles/lamp/tasks/main.yml", "roles/lamp/tasks/read.yml", "roles/lamp/meta/outputs.yml", "runbooks/light.yml"
+MAIN, READ, OUTPUTS, SITE = (
+    "roles/lamp/tasks/main.yml",
+    "roles/lamp/tasks/read.yml",
+    "roles/lamp/meta/outputs.yml",
+    "runbooks/light.yml",
+)
 POST = "roles/lamp_post/tasks/main.yml"
 GOOD = {
     "roles/lamp/meta/argument_specs.yml": "argument_specs: {main: {options: {lamp_watts: {}}}}",

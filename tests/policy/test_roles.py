@@ -11,7 +11,9 @@ from tests.policy.rules import SECRET, Break, rule_tests
 from tests.support import ROOT
 from tests.support.role_sources import load, role_tasks, roles, specs, tasks, templates
 
-WANTS_UNIT = re.compile(r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size")
+WANTS_UNIT = re.compile(
+    r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size"
+)
 UNITS = re.compile(r"_(seconds|ms|minutes|hours|days|bytes)$")
 NEGATIVE = re.compile(r"_(no|not|without|disable|disabled|skip|dont)_")
 PACKAGE_LOCK_SECONDS = 900
@@ -46,20 +48,29 @@ def specs_equal_defaults(root: Path) -> list[str]:
                 violations.append(f"{role.name}: {name} is required and has a default")
             elif not option.get("required") and name not in given:
                 violations.append(f"{role.name}: {name} is not required and has no default")
-            elif name in given and (option.get("default"), type(option.get("default"))) != (given[name], type(given[name])):
-                violations.append(f"{role.name}: {name} is {option.get('default')!r} in the spec and {given[name]!r} in the defaults")
+            elif name in given and (option.get("default"), type(option.get("default"))) != (
+                given[name],
+                type(given[name]),
+            ):
+                violations.append(
+                    f"{role.name}: {name} is {option.get('default')!r} in the spec and {given[name]!r} in the defaults"
+                )
             if "type" not in option or not option.get("description"):
                 violations.append(f"{role.name}: {name} has no type or no description")
     return violations
 
 
 def entry_points_exist(root: Path) -> list[str]:
-    """Every entry point has a task file, and every task file that a playbook or runbook imports has an argument spec."""
+    """Every entry point has a task file, and every task file that a playbook or runbook imports has an argument
+    spec.
+    """
     violations = []
     for role in roles(root):
         points = load(role / "meta/argument_specs.yml")["argument_specs"]
         violations += [
-            f"{role.name}: entry point {point} has no task file" for point in points if not (role / f"tasks/{point}.yml").is_file()
+            f"{role.name}: entry point {point} has no task file"
+            for point in points
+            if not (role / f"tasks/{point}.yml").is_file()
         ]
     for path in sorted([*root.glob("*books/*.yml"), *root.glob("*books/tasks/*.yml")]):
         for play in [{"tasks": load(path)}] if path.parent.name == "tasks" else load(path):
@@ -76,10 +87,16 @@ def names_are_right(root: Path) -> list[str]:
     for role in roles(root):
         own = set(specs(role)) | set(defaults(role))
         violations += [
-            f"{role.name}: option {name} does not start with the role's name" for name in own if not name.startswith(f"{role.name}_")
+            f"{role.name}: option {name} does not start with the role's name"
+            for name in own
+            if not name.startswith(f"{role.name}_")
         ]
         files = [path.stem for path in role.glob("tasks/*.yml")]
-        violations += [f"{role.name}: {name} is not snake_case" for name in [role.name, *own, *files] if re.search(r"[^a-z_0-9]", name)]
+        violations += [
+            f"{role.name}: {name} is not snake_case"
+            for name in [role.name, *own, *files]
+            if re.search(r"[^a-z_0-9]", name)
+        ]
     return violations
 
 
@@ -104,17 +121,23 @@ def switches_and_numbers_may_be_text(root: Path) -> list[str]:
     violations = []
     for name, text in templates(root):
         if any(option in text for option in kinds):
-            violations += [f"{name}: {fault}" for fault in unconverted(jinja2.Environment(autoescape=True).parse(text), kinds)]
+            violations += [
+                f"{name}: {fault}" for fault in unconverted(jinja2.Environment(autoescape=True).parse(text), kinds)
+            ]
     return violations
 
 
 def roles_stand_alone(root: Path) -> list[str]:
     violations = []
     for role in roles(root):
-        if (role / "meta/main.yml").is_file() and (load(role / "meta/main.yml") or {}).get("dependencies") != ["_common"]:
+        if (role / "meta/main.yml").is_file() and (load(role / "meta/main.yml") or {}).get("dependencies") != [
+            "_common"
+        ]:
             violations.append(f"{role.name}: must depend on _common alone")
         for path in sorted(role.rglob("*")):
-            if path.suffix in (".yml", ".j2") and re.search(r"\bgroups\s*(\[|\.)|\bhostvars\s*(\[|\.)", path.read_text()):
+            if path.suffix in (".yml", ".j2") and re.search(
+                r"\bgroups\s*(\[|\.)|\bhostvars\s*(\[|\.)", path.read_text()
+            ):
                 violations.append(f"{role.name}: {path.name} reads the inventory's groups or other hosts' variables")
     return violations
 
@@ -137,7 +160,9 @@ def secrets_are_not_shown(root: Path) -> list[str]:
     violations = []
     for role in roles(root):
         for path, task in role_tasks(role):
-            module = next((task[name] for name in ("ansible.builtin.copy", "ansible.builtin.template") if name in task), None)
+            module = next(
+                (task[name] for name in ("ansible.builtin.copy", "ansible.builtin.template") if name in task), None
+            )
             if module is None:
                 continue
             text = f"{module.get('content', '')} {task.get('loop', '')}"
@@ -146,12 +171,17 @@ def secrets_are_not_shown(root: Path) -> list[str]:
                 text += " ".join(re.findall(r"\{\{.*?\}\}", source.read_text()))
             shows = SECRET.search(" ".join(re.findall(r"\{\{.*?\}\}", text)))
             if shows and not (task.get("no_log") or task.get("diff") is False):
-                violations.append(f"{role.name}/{path.name}: {task['name']}: writes a {shows[0]} without no_log or diff: false")
+                violations.append(
+                    f"{role.name}/{path.name}: {task['name']}: writes a {shows[0]} without no_log or diff: false"
+                )
     return violations
 
 
 def packages_wait_for_other_installers(root: Path) -> list[str]:
-    """A new machine may hold apt's lock for minutes while it installs updates. Ansible's default timeout is one minute."""
+    """A new machine may hold apt's lock for minutes while it installs updates.
+
+    Ansible's default timeout is one minute.
+    """
     return [
         f"{role.name}/{path.name}: {task['name']}: lock_timeout is below {PACKAGE_LOCK_SECONDS}"
         for role in roles(root)
@@ -161,7 +191,9 @@ def packages_wait_for_other_installers(root: Path) -> list[str]:
 
 
 def the_lab_has_every_package(root: Path) -> list[str]:
-    """Every package that a role installs must be in LAB_PACKAGES, because lab hosts can install only cached packages."""
+    """Every package that a role installs must be in LAB_PACKAGES, because lab hosts can install only cached
+    packages.
+    """
     known = set((root / LAB_PACKAGES).read_text().split())
     violations = []
     for role in roles(root):
@@ -170,8 +202,14 @@ def the_lab_has_every_package(root: Path) -> list[str]:
             named = task.get("ansible.builtin.apt", {}).get("name", [])
             texts = [str([named] if "{{" not in str(named) else named)]
             texts += [str(own[variable]) for variable in re.findall(r"__\w+_packages", texts[0])]
-            wanted = {name for listed in re.findall(r"\[([^][]*)\]", " ".join(texts)) for name in re.findall(r"'([^']+)'", listed)}
-            violations += [f"{role.name}/{path.name}: {name} is not in {LAB_PACKAGES}" for name in sorted(wanted - known)]
+            wanted = {
+                name
+                for listed in re.findall(r"\[([^][]*)\]", " ".join(texts))
+                for name in re.findall(r"'([^']+)'", listed)
+            }
+            violations += [
+                f"{role.name}/{path.name}: {name} is not in {LAB_PACKAGES}" for name in sorted(wanted - known)
+            ]
     return violations
 
 
@@ -254,7 +292,12 @@ BREAKS: list[Break] = [
     (secrets_are_not_shown, MAIN, "  diff: false\n", ""),
     (packages_wait_for_other_installers, MAIN, ", lock_timeout: 900", ""),
     (the_lab_has_every_package, MAIN, "name: lamp,", "name: bulb,"),
-    (the_lab_has_every_package, MAIN, "name: lamp,", "name: \"{{ ['lamp'] + (['bulb'] if lamp_is_on | bool else []) }}\","),
+    (
+        the_lab_has_every_package,
+        MAIN,
+        "name: lamp,",
+        "name: \"{{ ['lamp'] + (['bulb'] if lamp_is_on | bool else []) }}\",",
+    ),
     (the_lab_has_every_package, MAIN, "name: lamp,", 'name: "{{ __lamp_packages }}",'),
 ]
 

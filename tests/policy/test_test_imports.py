@@ -5,7 +5,9 @@ from pathlib import Path
 
 from tests.policy.rules import Break, rule_tests
 
-PATH_EDIT = re.compile(r"sys\.path(\.(insert|append|extend|remove|pop)\(|(\[.*\])? \+?= )|syspath_prepend\(|addsitedir\(")
+PATH_EDIT = re.compile(
+    r"sys\.path(\.(insert|append|extend|remove|pop)\(|(\[.*\])? \+?= )|syspath_prepend\(|addsitedir\("
+)
 IMPORT = re.compile(r"^ *(?:from [\w.]+ )?import (?:\([^)]*|[^#\n]*)", re.M)
 TEST_MODULE = re.compile(r"\b(test_\w+|conftest)\b")
 #: Their negative controls quote what is forbidden.
@@ -24,7 +26,9 @@ def no_test_edits_the_import_path(root: Path) -> list[str]:
 
 def no_test_module_is_imported(root: Path) -> list[str]:
     """Move what is shared into a helper module."""
-    return [f"{name}: {line}" for name, text in sources(root) for line in IMPORT.findall(text) if TEST_MODULE.search(line)]
+    return [
+        f"{name}: {line}" for name, text in sources(root) for line in IMPORT.findall(text) if TEST_MODULE.search(line)
+    ]
 
 
 RULES = [no_test_edits_the_import_path, no_test_module_is_imported]

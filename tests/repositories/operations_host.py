@@ -27,7 +27,13 @@ class Operations:
         self.host = Host(place / "host", "rest:https://localhost/", {})
         self.repositories.mkdir()
         self.files.mkdir()
-        settings = {"repository": "", "directory": str(self.repositories), "hosts": ["a1"], "keep_days": 35, "check_parts": 1}
+        settings = {
+            "repository": "",
+            "directory": str(self.repositories),
+            "hosts": ["a1"],
+            "keep_days": 35,
+            "check_parts": 1,
+        }
         self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings)
         monkeypatch.setattr(self.keep, "OWNER", None)
         self.now = time.time() - 60 * DAY  # keeps the fake clock behind restic's real one
@@ -44,7 +50,9 @@ class Operations:
             "--listen",
             f"127.0.0.1:{self.port}",
         ]
-        with subprocess.Popen(command, env=self.host.env, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as process:
+        with subprocess.Popen(
+            command, env=self.host.env, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL
+        ) as process:
             try:
                 while self.restic("cat", "config", "--no-lock").returncode not in (0, 10):
                     assert process.poll() is None
@@ -54,7 +62,10 @@ class Operations:
 
     def restic(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Run restic with the credentials of host a1."""
-        env = self.host.env | {"RESTIC_PASSWORD": PASSWORD, "RESTIC_REPOSITORY": f"rest:http://127.0.0.1:{self.port}/a1"}
+        env = self.host.env | {
+            "RESTIC_PASSWORD": PASSWORD,
+            "RESTIC_REPOSITORY": f"rest:http://127.0.0.1:{self.port}/a1",
+        }
         return subprocess.run(["restic", "--no-cache", *arguments], env=env, capture_output=True, text=True)
 
     def snapshot(self, content: str, timestamp: float) -> None:

@@ -23,7 +23,11 @@ PUBLIC = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGX0Zb8bVJ5gTqJ8f5m1w8sX0rE6l2JxQ0
 
 def restic_invocation(host: Host) -> dict:
     write_program(host.place / "bin/restic", SPY)
-    host.env |= {"AWS_ACCESS_KEY_ID": "somebody else's", "AWS_SECRET_ACCESS_KEY": "of somebody else", "AWS_PROFILE": "other"}
+    host.env |= {
+        "AWS_ACCESS_KEY_ID": "somebody else's",
+        "AWS_SECRET_ACCESS_KEY": "of somebody else",
+        "AWS_PROFILE": "other",
+    }
     assert host.restic("snapshots").returncode == 0
     return json.loads((host.place / "bin/started").read_text())
 
@@ -35,7 +39,10 @@ def test_s3_credentials_come_from_files_and_inherited_aws_variables_are_dropped(
     assert code == 0, output
     files = {path.name: path for path in host.access.iterdir()}
     assert files.keys() == {"repository", "password", "ca.pem", "s3_credentials"}
-    assert all(stat.S_IMODE(path.stat().st_mode) == 0o400 for path in files.values()) and stat.S_IMODE(host.access.stat().st_mode) == 0o700
+    assert (
+        all(stat.S_IMODE(path.stat().st_mode) == 0o400 for path in files.values())
+        and stat.S_IMODE(host.access.stat().st_mode) == 0o700
+    )
     assert files["repository"].read_text() == "s3:https://s3.example.net:9000/bucket/holdfast/a1"
     wanted = "[default]\naws_access_key_id = AKEYOFAHOST\naws_secret_access_key = its+secret/part\n"
     assert files["s3_credentials"].read_text() == wanted
@@ -53,26 +60,56 @@ def test_changing_the_backend_removes_the_old_credentials(tmp_path):
     (tmp_path / "ca.pem").write_text(pem(Authority("Backups").certificate))
     host = Host(tmp_path, "s3:https://s3.example.net/bucket", S3)
     assert host.play("access", backup_ca_file=str(tmp_path / "ca.pem"))[0] == 0
-    key = {"ssh_key": "-----BEGIN OPENSSH PRIVATE KEY-----\nsecret\n-----END OPENSSH PRIVATE KEY-----", "host_keys": [PUBLIC]}
-    sftp = {"backup_repository": "sftp://holdfast@store.example.net:2222//backups", "backup_access": key, "backup_ca_file": "/not/there"}
+    key = {
+        "ssh_key": "-----BEGIN OPENSSH PRIVATE KEY-----\nsecret\n-----END OPENSSH PRIVATE KEY-----",
+        "host_keys": [PUBLIC],
+    }
+    sftp = {
+        "backup_repository": "sftp://holdfast@store.example.net:2222//backups",
+        "backup_access": key,
+        "backup_ca_file": "/not/there",
+    }
     code, output = host.play("access", **sftp)
     assert code == 0, output
-    assert {path.name for path in host.access.iterdir()} == {"repository", "password", "ssh_config", "ssh_key", "known_hosts"}
+    assert {path.name for path in host.access.iterdir()} == {
+        "repository",
+        "password",
+        "ssh_config",
+        "ssh_key",
+        "known_hosts",
+    }
     assert (host.access / "known_hosts").read_text() == f"repository {PUBLIC}\n"
     assert (host.access / "ssh_key").read_text() == key["ssh_key"] + "\n"
-    ssh_config = subprocess.run(["ssh", "-G", "-F", host.access / "ssh_config", "repository"], capture_output=True, text=True, check=True)
+    ssh_config = subprocess.run(
+        ["ssh", "-G", "-F", host.access / "ssh_config", "repository"], capture_output=True, text=True, check=True
+    )
     settings = dict(line.split(" ", 1) for line in ssh_config.stdout.splitlines())
-    wanted = {"hostname": "store.example.net", "port": "2222", "user": "holdfast", "batchmode": "yes", "hostkeyalias": "repository"}
-    wanted |= {"stricthostkeychecking": "true", "identitiesonly": "yes", "updatehostkeys": "false", "globalknownhostsfile": "none"}
+    wanted = {
+        "hostname": "store.example.net",
+        "port": "2222",
+        "user": "holdfast",
+        "batchmode": "yes",
+        "hostkeyalias": "repository",
+    }
+    wanted |= {
+        "stricthostkeychecking": "true",
+        "identitiesonly": "yes",
+        "updatehostkeys": "false",
+        "globalknownhostsfile": "none",
+    }
     wanted |= {"userknownhostsfile": f"{host.access}/known_hosts", "identityfile": f"{host.access}/ssh_key"}
     assert {name: settings[name] for name in wanted} == wanted
     seen = restic_invocation(host)
     assert f"sftp.command=sh -c 'exec ssh -F {host.access}/ssh_config repository -s sftp 2>&3'" in seen["words"]
     assert "--cacert" not in seen["words"] and "secret\n" not in output
     assert host.play("access", __backup_access_more=[], **sftp)[0] == 0
-    code, output = host.play("access", backup_repository="rest:https://ops1.example.net:8100/", backup_ca_file=str(tmp_path / "ca.pem"))
+    code, output = host.play(
+        "access", backup_repository="rest:https://ops1.example.net:8100/", backup_ca_file=str(tmp_path / "ca.pem")
+    )
     assert code == 0 and {path.name for path in host.access.iterdir()} == {"repository", "password", "ca.pem"}, output
-    assert re.fullmatch(r"rest:https://a1:[0-9a-f]{64}@ops1\.example\.net:8100/a1/", (host.access / "repository").read_text())
+    assert re.fullmatch(
+        r"rest:https://a1:[0-9a-f]{64}@ops1\.example\.net:8100/a1/", (host.access / "repository").read_text()
+    )
 
 
 S3_URL, SFTP_URL = "s3:https://s3.example.net/bucket/holdfast", "sftp:holdfast@store.example.net:/backups"

@@ -44,14 +44,19 @@ def files(directory: Path) -> dict[str, bytes]:
 
 
 class Operator:
-    """An operator with an inventory whose operations host is this machine. The homes `old` and `new` simulate two control machines."""
+    """An operator with an inventory whose operations host is this machine.
+
+    The homes `old` and `new` simulate two control machines.
+    """
 
     def __init__(self, place: Path, server) -> None:
         self.place, self.server, self.inventory = place, server, place / "prod"
         assert init.main(arguments(self.inventory, ZONES), "init") == 0
         add_vault(self.inventory)
         self.set_variables(
-            backup_repository=server.url, backup_access=server.authorize(place), **({"backup_ca_file": server.ca} if server.ca else {})
+            backup_repository=server.url,
+            backup_access=server.authorize(place),
+            **({"backup_ca_file": server.ca} if server.ca else {}),
         )
         for name in ("pki/ca.key", "pki/ca.pem", "images.lock.yml", "known_hosts", ".git/config"):
             (self.inventory / name).parent.mkdir(exist_ok=True)
@@ -67,24 +72,48 @@ class Operator:
         (self.inventory / f"group_vars/all/{next(iter(variables))}.yml").write_text(yaml.safe_dump(variables))
 
     def run_task(self, task: dict) -> str:
-        (self.place / "play.yml").write_text(json.dumps([{"hosts": "operations", "gather_facts": False, "tasks": [task]}]))
-        given = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "__backup_packages": {"changed": False}}
-        given |= {"__backup_programs": f"{self.place}/programs", "__backup_access_directory": f"{self.place}/etc/restic"}
+        (self.place / "play.yml").write_text(
+            json.dumps([{"hosts": "operations", "gather_facts": False, "tasks": [task]}])
+        )
+        given = {
+            "ansible_connection": "local",
+            "ansible_python_interpreter": sys.executable,
+            "__backup_packages": {"changed": False},
+        }
+        given |= {
+            "__backup_programs": f"{self.place}/programs",
+            "__backup_access_directory": f"{self.place}/etc/restic",
+        }
         env = self.roles | {"ANSIBLE_VAULT_PASSWORD_FILE": str(self.password), "CACHE_DIRECTORY": f"{self.place}/cache"}
         return succeeded(playbook(self.place / "play.yml", "-i", self.inventory, "-e", json.dumps(given), **env)).stdout
 
     def checklist(self) -> list[bool]:
         """Whether each of the checklist's items about off-site backups passes."""
         status = json.loads(base64.b64decode(re.search(r'"msg": "(.*)"', self.run_task(CHECK))[1]))
-        restic = [self.place / "programs/holdfast-restic", self.place / "etc/restic", "--no-lock", "snapshots", "--json", "--latest=1"]
-        done = subprocess.run(restic, capture_output=True, text=True, env=os.environ | {"CACHE_DIRECTORY": f"{self.place}/cache"})
+        restic = [
+            self.place / "programs/holdfast-restic",
+            self.place / "etc/restic",
+            "--no-lock",
+            "snapshots",
+            "--json",
+            "--latest=1",
+        ]
+        done = subprocess.run(
+            restic, capture_output=True, text=True, env=os.environ | {"CACHE_DIRECTORY": f"{self.place}/cache"}
+        )
         listed = {"rc": done.returncode, "stdout": done.stdout, "stderr": done.stderr}
         return [item["passed"] for item in checklist.recovery_items(status, listed)]
 
     def run_cli(self, home: str, *words: str) -> subprocess.CompletedProcess[str]:
-        env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {"HOME": str(self.place / home)}
+        env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {
+            "HOME": str(self.place / home)
+        }
         return subprocess.run(
-            [sys.executable, ROOT / "bin/holdfast-deploy", *words], env=env, cwd=self.place, capture_output=True, text=True
+            [sys.executable, ROOT / "bin/holdfast-deploy", *words],
+            env=env,
+            cwd=self.place,
+            capture_output=True,
+            text=True,
         )
 
     def fetch(self, kit: str, folder: str = "fetched", **saved: str) -> subprocess.CompletedProcess[str]:
@@ -105,7 +134,9 @@ def test_the_kit_alone_is_enough_to_fetch_the_inventory(operator):
     kit, stored = succeeded(operator.run_cli("old", "kit", "-i", "prod")).stdout, files(operator.server.repositories)
     assert len(kit.splitlines()) <= 60, "the kit must fit on one page"
     succeeded(operator.fetch(re.sub(r"(?m)^#.*\n", "", kit), encoding="utf-16", newline="\r\n"))
-    expected = {name: data for name, data in files(operator.inventory).items() if name not in ("known_hosts", ".git/config")}
+    expected = {
+        name: data for name, data in files(operator.inventory).items() if name not in ("known_hosts", ".git/config")
+    }
     expected |= {".outside/backup_ca_file": Path(operator.server.ca).read_bytes()} if operator.server.ca else {}
     assert files(operator.place / "fetched") == expected
     assert (operator.place / "new/.holdfast-vault-password").read_text().strip() == VAULT_PASSWORD
@@ -119,7 +150,11 @@ def test_the_inventory_is_stored_again_only_after_a_change(operator):
     assert operator.checklist() == [True, True]
     operator.set_variables(app_replicas=3)
     assert operator.checklist() == [True, False]
-    assert "changed=1" in operator.run_task(STORE) and "changed=0" in operator.run_task(STORE) and operator.checklist() == [True, True]
+    assert (
+        "changed=1" in operator.run_task(STORE)
+        and "changed=0" in operator.run_task(STORE)
+        and operator.checklist() == [True, True]
+    )
     succeeded(operator.fetch(operator.run_cli("old", "kit", "-i", "prod/hosts.yml").stdout))
     assert (operator.place / "fetched/group_vars/all/app_replicas.yml").exists()
 
@@ -131,7 +166,10 @@ def test_bad_input_is_refused_and_nothing_is_written(operator):
     def refused(text: str, expected: str, folder: str = "fetched") -> None:
         done = operator.fetch(text, folder)
         assert done.returncode == 1 and expected in done.stdout and "Fix:" in done.stdout, done.stdout + done.stderr
-        assert not list(operator.place.glob("*fetched*")) and not (operator.place / "new/.holdfast-vault-password").exists()
+        assert (
+            not list(operator.place.glob("*fetched*"))
+            and not (operator.place / "new/.holdfast-vault-password").exists()
+        )
         assert VAULT_PASSWORD not in done.stdout
 
     def with_field(field: str, value: str) -> str:
@@ -186,8 +224,15 @@ def test_empty_hosts_are_refused_if_backups_exist_under_their_names(tmp_path, mo
         host = Host(tmp_path, server.url, server.authorize(tmp_path))
         host.env |= roles_without_apt(tmp_path)
         host.variables["backup_server_host"] = "a1"
-        on_operations = {"backup_repository": "rest:https://127.0.0.1:1/", "backup_server_directory": str(server.repositories)}
-        for verbs, variables in ((["unused"], on_operations), (["unused", "repository", "unused"], {}), (["unused"], on_operations)):
+        on_operations = {
+            "backup_repository": "rest:https://127.0.0.1:1/",
+            "backup_server_directory": str(server.repositories),
+        }
+        for verbs, variables in (
+            (["unused"], on_operations),
+            (["unused", "repository", "unused"], {}),
+            (["unused"], on_operations),
+        ):
             code, output = host.play(*verbs, **variables)
             assert code == 0, output
         assert host.backup(monkeypatch) == 0

@@ -39,7 +39,13 @@ class Archived:
         (place / "users").write_text("a1:{SHA}" + base64.b64encode(hashlib.sha1(b"own").digest()).decode() + "\n")
         (place / "restic").symlink_to(Path(__file__).parent / "scripts/dated_restic.sh")
         (place / "holdfast-restic").symlink_to(ROOT / "roles/backup/files/holdfast-restic")
-        settings = {"repository": "", "directory": str(place / "repositories"), "hosts": [], "keep_days": 35, "check_parts": 1}
+        settings = {
+            "repository": "",
+            "directory": str(place / "repositories"),
+            "hosts": [],
+            "keep_days": 35,
+            "check_parts": 1,
+        }
         self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings, log_hosts=["a1"], log_days=6)
         monkeypatch.setattr(self.keep, "OWNER", None)
         monkeypatch.setattr(self.keep, "time", SimpleNamespace(time=lambda: self.now, monotonic=time.monotonic))
@@ -47,13 +53,26 @@ class Archived:
 
     def _program(self, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
         module, state = load("holdfast-logs-send", "logs"), self.place / "state"
-        for name, value in {"LOG": self.log, "STATE": state, "DAYS": state / "archive", "RESTIC": [str(self.place / "restic")]}.items():
+        for name, value in {
+            "LOG": self.log,
+            "STATE": state,
+            "DAYS": state / "archive",
+            "RESTIC": [str(self.place / "restic")],
+        }.items():
             monkeypatch.setattr(module, name, value)
-        monkeypatch.setattr(module, "datetime", SimpleNamespace(now=lambda zone: datetime.fromtimestamp(self.now, zone)))
+        monkeypatch.setattr(
+            module, "datetime", SimpleNamespace(now=lambda zone: datetime.fromtimestamp(self.now, zone))
+        )
         return module
 
     def server(self) -> subprocess.Popen[bytes]:
-        command = ["restic-rest-server", "--append-only", "--private-repos", "--htpasswd-file", str(self.place / "users")]
+        command = [
+            "restic-rest-server",
+            "--append-only",
+            "--private-repos",
+            "--htpasswd-file",
+            str(self.place / "users"),
+        ]
         command += ["--path", str(self.place / "repositories"), "--listen", f"127.0.0.1:{self.port}"]
         process = subprocess.Popen(command, env=self.host.env, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         while self.restic("cat", "config", "--no-lock").returncode not in (0, 10):
@@ -118,7 +137,8 @@ def test_every_line_can_be_fetched_until_its_retention_ends(archived):
         assert code == 0 and len(lines) == 4, (day, lines)
         text = json.dumps(lines)
         assert text.count("from p:") == 3 and "203.0.113.7" not in text
-    for _ in range(5):  # retention counts each 25-day gap as two days, and the first snapshot after a gap still has the earlier days
+    # retention counts each 25-day gap as two days, and the first snapshot after a gap still has the earlier days
+    for _ in range(5):
         archived.now += 25 * DAY
         archived.write()
         assert archived.archive() == 0 and archived.keep.main(["retain"]) == 0

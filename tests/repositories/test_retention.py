@@ -1,4 +1,7 @@
-"""Retention, including against a compromised host. Uses the real restic and its append-only server, with a fake clock."""
+"""Retention, including against a compromised host.
+
+Uses the real restic and its append-only server, with a fake clock.
+"""
 
 import contextlib
 import json
@@ -14,7 +17,10 @@ pytestmark = pytest.mark.root  # the files are root's
 
 
 def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
-    """Retention records when it first sees each snapshot. The genuine ones are already days old at its first run, and must be kept."""
+    """Retention records when it first sees each snapshot.
+
+    The genuine ones are already days old at its first run, and must be kept.
+    """
     midnight = operations.now // DAY * DAY
     for day in range(4, 8):
         operations.snapshot(f"good {day}", midnight - day * DAY + 6 * 3600)
@@ -53,7 +59,9 @@ def test_a_check_and_a_backup_do_not_wait_for_each_other(operations, monkeypatch
     with contextlib.ExitStack() as stack:
 
         def begin_a_backup(_now: float, _parts: int) -> str:
-            backup = stack.enter_context(subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL))
+            backup = stack.enter_context(
+                subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+            )
             while not list(locks.glob(LOCK)):
                 assert backup.poll() is None
             return "1/1"
@@ -73,7 +81,8 @@ def test_the_role_can_open_a_repository_during_a_prune(operations):
     locks = operations.repositories / "a1/locks"
     host = operations.host
     host.programs.joinpath("holdfast-restic").write_text(
-        f"#!/bin/sh\nshift; RESTIC_PASSWORD='{PASSWORD}' exec restic --no-cache -r {operations.repositories}/a1 \"$@\"\n"
+        f"#!/bin/sh\nshift; RESTIC_PASSWORD='{PASSWORD}' exec restic --no-cache -r {operations.repositories}/a1 "
+        '"$@"\n'
     )
     host.programs.joinpath("holdfast-restic").chmod(0o755)
     command = ["restic", "--no-cache", "-r", str(operations.repositories / "a1"), "prune"]

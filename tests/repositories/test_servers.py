@@ -51,14 +51,18 @@ def test_an_uploaded_backup_is_encrypted_and_restores(host, server, tmp_path):
     assert host.restic("restore", "latest", "--tag", "db_g1", "--target", str(tmp_path / "back")).returncode == 0
     store = host.place / "store/db_g1"
     assert tree(Path(f"{tmp_path}/back{store}")) == tree(store) != {}
-    assert not any(b'"a": "set"' in held for held in tree(server.repositories).values()), "the repository contains plaintext"
+    assert not any(b'"a": "set"' in held for held in tree(server.repositories).values()), (
+        "the repository contains plaintext"
+    )
     for arguments in ({}, {"check": True}):
         code, output = host.play("access", "repository", **arguments)
         assert code == 0 and "changed=0" in output, output
 
 
 def test_system_cas_are_trusted_only_when_enabled(server, host, tmp_path):
-    """Simulates a public S3 service: the system's CAs trust the server's certificate, but backup_ca_file has an unrelated CA."""
+    """Simulates a public S3 service: the system's CAs trust the server's certificate, but backup_ca_file has an
+    unrelated CA.
+    """
     if not server.ca:
         pytest.skip("SFTP has no certificates")
     (tmp_path / "other.pem").write_text(pem(Authority("Holdfast").certificate))
@@ -67,7 +71,9 @@ def test_system_cas_are_trusted_only_when_enabled(server, host, tmp_path):
     assert public.play("access", backup_trusts_system_cas=True)[0] == 0
     assert len(public.snapshots()) == 1
     assert public.play("access")[0] == 0
-    with subprocess.Popen([public.programs / "holdfast-restic", public.access, "cat", "config"], env=public.env, stderr=PIPE) as restic:
+    with subprocess.Popen(
+        [public.programs / "holdfast-restic", public.access, "cat", "config"], env=public.env, stderr=PIPE
+    ) as restic:
         refusal = restic.stderr.readline().decode()  # read only the first error, because restic retries for minutes
         restic.kill()
     assert server.identity_error in refusal
@@ -109,7 +115,13 @@ def keeper(host, server, tmp_path_factory):
 
 @pytest.fixture
 def program(keeper, server, monkeypatch):
-    settings = {"repository": server.url, "directory": "/nowhere", "hosts": ["a1", "b1"], "keep_days": 3, "check_parts": 1}
+    settings = {
+        "repository": server.url,
+        "directory": "/nowhere",
+        "hosts": ["a1", "b1"],
+        "keep_days": 3,
+        "check_parts": 1,
+    }
     return keeper.program("holdfast-backup-keep", monkeypatch, **settings, image="restore:1", drill_max_age_minutes=30)
 
 
@@ -121,7 +133,8 @@ def lines(capsys) -> list[dict]:
 def test_the_operations_host_prunes_and_checks_the_repositories(host, program, server, capsys):
     """A host without a repository is ignored by `list`, but is an error for `retain`."""
     paths = [str(host.place / "store/db_g1" / part) for part in ("sets", "files")]
-    for day in ("2026-01-01", "2026-02-01"):  # retention counts a long gap as two days, so these snapshots count as four and two days old
+    # retention counts a long gap as two days, so these snapshots count as four and two days old
+    for day in ("2026-01-01", "2026-02-01"):
         old = host.restic("backup", "--time", f"{day} 00:00:00", "--host", "a1", "--tag", "db_g1", *paths)
         assert old.returncode == 0, old.stderr
     before = host.snapshots()
@@ -134,12 +147,18 @@ def test_the_operations_host_prunes_and_checks_the_repositories(host, program, s
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"
     assert trouble["host"] == "b1" and "b1 has no repository at s" in trouble["why"]
     assert host.snapshots() == before[1:], "only the oldest snapshot may be pruned"
-    [pack, *_] = [path for path in (server.repositories / "a1/data").rglob("*") if path.is_file() and path.stat().st_size > 100_000]
+    [pack, *_] = [
+        path
+        for path in (server.repositories / "a1/data").rglob("*")
+        if path.is_file() and path.stat().st_size > 100_000
+    ]
     original = pack.read_bytes()
     pack.chmod(0o600)
     pack.write_bytes(original[:50_000] + bytes([original[50_000] ^ 1]) + original[50_001:])
     assert program.main(["retain"]) == 1
-    assert any(line["host"] == "a1" and line["event"] == "REPOSITORY_TROUBLE" for line in lines(capsys)), "a flipped bit was missed"
+    assert any(line["host"] == "a1" and line["event"] == "REPOSITORY_TROUBLE" for line in lines(capsys)), (
+        "a flipped bit was missed"
+    )
     pack.write_bytes(original)
 
 
@@ -154,7 +173,9 @@ def test_a_drill_takes_its_backup_from_the_server(host, keeper, program, server,
     assert program.main(["drill", "a1", "db_g1", "newest"]) == 1
     assert "connection refused" in lines(capsys)[-1]["why"].lower()
     assert program.main(["list"]) == 0
-    assert {line["event"] for line in lines(capsys)} == {"REPOSITORY_TROUBLE"}, "an unreachable server must be reported as an error"
+    assert {line["event"] for line in lines(capsys)} == {"REPOSITORY_TROUBLE"}, (
+        "an unreachable server must be reported as an error"
+    )
     server.start()
 
 

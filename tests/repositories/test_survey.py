@@ -53,7 +53,11 @@ def test_the_newest_backup_is_found_and_wrong_host_and_client_keys_are_told_apar
     newest = site.upload(3)[-1]
     assert site.survey()["chosen"]["moment"] == newest
     assert site.survey(host_keys=new_key(tmp_path / "other"))["kind"] == "UnknownServer"
-    assert site.survey(ssh_key=(tmp_path / "other").read_text())["kind"] == site.survey(ssh_key="mistyped")["kind"] == "AccessDenied"
+    assert (
+        site.survey(ssh_key=(tmp_path / "other").read_text())["kind"]
+        == site.survey(ssh_key="mistyped")["kind"]
+        == "AccessDenied"
+    )
 
 
 @pytest.mark.long
@@ -70,7 +74,11 @@ def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
     snapshots = json.loads(succeeded(site.host.restic("--no-lock", "snapshots", "--json")).stdout)
     for part in ("sets", "*"):  # download the backup metadata first and then all files, as role restore does
         target = site.host.place / f"restored-{len(part)}"
-        succeeded(site.host.restic("--no-lock", "restore", snapshots[-1]["id"], f"--include={site.store}/{part}", f"--target={target}"))
+        succeeded(
+            site.host.restic(
+                "--no-lock", "restore", snapshots[-1]["id"], f"--include={site.store}/{part}", f"--target={target}"
+            )
+        )
     print(f"control machine: {surveyed - started:.0f} s; host: {time.monotonic() - surveyed:.0f} s")
     assert time.monotonic() - started < 180
     assert len(list(target.rglob("*.incr.aof.*"))) == len(snapshots) - 1 == THREE_DAYS
@@ -112,7 +120,11 @@ def test_a_time_before_a_damaged_pack_can_be_recovered(site):
     times = site.upload(4)
     packs = [pack for pack in site.history.repository.glob("data/*/*") if pack.stat().st_size > 20_000]
     newest = max(packs, key=lambda pack: pack.stat().st_mtime_ns)
-    for damage in (lambda: newest.write_bytes(newest.read_bytes()[::-1]), lambda: newest.write_bytes(b"short"), newest.unlink):
+    for damage in (
+        lambda: newest.write_bytes(newest.read_bytes()[::-1]),
+        lambda: newest.write_bytes(b"short"),
+        newest.unlink,
+    ):
         damage()
         assert (found := site.survey())["kind"] == "Damaged", found
     assert site.survey(to=times[1] - 5)["chosen"]["moment"] == times[1]

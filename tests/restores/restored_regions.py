@@ -46,9 +46,16 @@ class RestoredRegion:
             self.docker("stop", name)
 
     def inventory(self) -> dict[str, Any]:
-        nodes = [{"name": n, "host": f"host-{n}", "address": "127.0.0.1", "port": node.port} for n, node in self.region.nodes.items()]
+        nodes = [
+            {"name": n, "host": f"host-{n}", "address": "127.0.0.1", "port": node.port}
+            for n, node in self.region.nodes.items()
+        ]
         hosts = {
-            n["host"]: {"restore_host_nodes": [n], "restore_region_host_nodes": [n], "evidence_lock_file": f"{self.root}/{n['name']}.lock"}
+            n["host"]: {
+                "restore_host_nodes": [n],
+                "restore_region_host_nodes": [n],
+                "evidence_lock_file": f"{self.root}/{n['name']}.lock",
+            }
             for n in nodes
         }
         variables = {
@@ -67,7 +74,9 @@ class RestoredRegion:
             "restore_store_directory": str(self.store),
             "restore_start_timeout_seconds": 20,
             "evidence_directory": f"{self.root}/evidence",
-            "drill_directory": "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | from_json).name }}",
+            "drill_directory": (
+                "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | from_json).name }}"
+            ),
             "drill_urls": {"cp": f"http://127.0.0.1:{self.cp.port}", "ap": f"http://127.0.0.1:{self.ap.port}"},
             "drill_ca_file": f"{self.root}/token",  # must exist; without TLS it is not used
             "drill_authorization_file": f"{self.root}/token",

@@ -68,14 +68,19 @@ class Restores:
 
     def play(self, *task_files: str, check: bool = False, **variables: Any) -> tuple[int, str]:
         """Run these task files of the role, one after the other."""
-        tasks = "".join(f"    - ansible.builtin.import_role: {{name: restore, tasks_from: {verb}}}\n" for verb in task_files)
+        tasks = "".join(
+            f"    - ansible.builtin.import_role: {{name: restore, tasks_from: {verb}}}\n" for verb in task_files
+        )
         path = self.cluster.root / "play.yml"
         path.write_text(PLAY + tasks)
         given = {"restore_nodes": ["db_g1"], **variables}
         return self._ansible(path, *(["--check"] if check else []), **given)
 
     def runbook(self, apps: dict[str, App], *arguments: str, **variables: Any) -> tuple[int, str]:
-        """Run restore_node.yml on the single host. `apps` maps each mode to the app instance that the runbook's client uses."""
+        """Run restore_node.yml on the single host.
+
+        `apps` maps each mode to the app instance that the runbook's client uses.
+        """
         (self.cluster.root / "token").write_text(TOKENS["boss"])
         settings = {
             "ansible_become": False,
@@ -91,7 +96,14 @@ class Restores:
             "drill_ca_file": str(self.cluster.root / "token"),
             "drill_authorization_file": str(self.cluster.root / "token"),
         }
-        given = {"host": "here", "node": "db_g1", "confirm": "db_g1", "reason": "a try of the runbook", **settings, **variables}
+        given = {
+            "host": "here",
+            "node": "db_g1",
+            "confirm": "db_g1",
+            "reason": "a try of the runbook",
+            **settings,
+            **variables,
+        }
         # Stub out a task file that writes to /etc. The node is already a primary.
         stand_in = self.cluster.root / "roles/redis_node/tasks/primaries.yml"
         stand_in.parent.mkdir(parents=True, exist_ok=True)
@@ -99,7 +111,9 @@ class Restores:
         roles = {"ANSIBLE_ROLES_PATH": f"{self.cluster.root}/roles:{ROOT}/roles"}
         return self._ansible(ROOT / "runbooks/restore_node.yml", *arguments, env=roles, **given)
 
-    def _ansible(self, file: Path, *arguments: str, env: dict[str, str] | None = None, **variables: Any) -> tuple[int, str]:
+    def _ansible(
+        self, file: Path, *arguments: str, env: dict[str, str] | None = None, **variables: Any
+    ) -> tuple[int, str]:
         given = {
             "restore_host_nodes": [self.address("db_g1")],
             "restore_peers": [self.address("db_g2"), self.address("db_g3")],
@@ -136,12 +150,18 @@ class Repository:
         subprocess.run([*self.restic()[:-1], "init"], check=True, capture_output=True)
 
     def restic(self, password: str = "right") -> list[str]:
-        given = {"repository-file": self.place / "repository", "password-file": self.place / password, "cache-dir": self.place / "cache"}
+        given = {
+            "repository-file": self.place / "repository",
+            "password-file": self.place / password,
+            "cache-dir": self.place / "cache",
+        }
         return ["restic", *[f"--{name}={value}" for name, value in given.items()], "--quiet", "--no-lock"]
 
     def upload(self, store: Path) -> None:
         subprocess.run(
-            [*self.restic()[:-1], "backup", "--tag", store.name, f"{store}/sets", f"{store}/files"], check=True, capture_output=True
+            [*self.restic()[:-1], "backup", "--tag", store.name, f"{store}/sets", f"{store}/files"],
+            check=True,
+            capture_output=True,
         )
 
 
@@ -190,7 +210,13 @@ def west_fenced(place: Path, docker: Engine, epoch: int) -> Iterator[None]:
     try:
         for node in nodes:
             node.start()
-            guard = {"state": "fenced", "region": "west", "node": node.name, "region_epoch": epoch, "membership_epoch": 1}
+            guard = {
+                "state": "fenced",
+                "region": "west",
+                "node": node.name,
+                "region_epoch": epoch,
+                "membership_epoch": 1,
+            }
             node.client().hset("holdfast:guard", mapping=guard | {"incarnation": "f" * 32})
         yield
     finally:

@@ -28,7 +28,9 @@ def test_backups_from_before_and_after_the_format_switch_can_be_restored(east):
 
     def mark(key):
         nodes = east.region.nodes.values()
-        wait_for("every node has it", lambda: all(node.client().exists(f"cp:{key}", f"ap:{key}") == 2 for node in nodes))
+        wait_for(
+            "every node has it", lambda: all(node.client().exists(f"cp:{key}", f"ap:{key}") == 2 for node in nodes)
+        )
         between = east.region.moment_between()
         east.region.collect()
         return moment(between)
@@ -64,5 +66,7 @@ def test_backups_from_before_and_after_the_format_switch_can_be_restored(east):
     assert [contents(app) for app in apps] == wanted
 
     restore("restore_region", to=before, confirm="east")
-    assert [contents(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "keys restored from format 1 must be reindexed"
+    assert [contents(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, (
+        "keys restored from format 1 must be reindexed"
+    )
     client(east.cp).put("k/new", "again", if_absent=True)

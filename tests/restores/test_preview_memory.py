@@ -1,4 +1,7 @@
-"""The temporary Redis of a preview stays within the memory that the host can spare. Redis is real; the fake `docker` enforces limits."""
+"""The temporary Redis of a preview stays within the memory that the host can spare.
+
+Redis is real; the fake `docker` enforces limits.
+"""
 
 import os
 import re
@@ -46,7 +49,10 @@ class Host:
         return MODULE.load(self.names, str(self.place), [], OPTIONS, 30, str(self.place / "meminfo"))
 
     def limits_mib(self):
-        return [int(limit) / MIB for limit in re.findall(r"--memory=(\d+)b --memory-swap=\1b", " ".join(self.docker.called()))]
+        return [
+            int(limit) / MIB
+            for limit in re.findall(r"--memory=(\d+)b --memory-swap=\1b", " ".join(self.docker.called()))
+        ]
 
 
 @pytest.fixture

@@ -1,4 +1,7 @@
-"""runbooks/recover.yml on real nodes and restic repositories. The playbooks that it imports, which deploy hosts, are left out."""
+"""runbooks/recover.yml on real nodes and restic repositories.
+
+The playbooks that it imports, which deploy hosts, are left out.
+"""
 
 import json
 import os
@@ -21,7 +24,12 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.long
 PASSWORD, EPOCH = "the password of the repositories", 12
 #: Task files that are stubbed because they need a deployed host. `redis_node/observe` runs for real.
-STUBBED = {"redis_node": ["main"], "app": ["install", "configure"], "backup": ["connect", "prefetch"], "drill": ["client", "credentials"]}
+STUBBED = {
+    "redis_node": ["main"],
+    "app": ["install", "configure"],
+    "backup": ["connect", "prefetch"],
+    "drill": ["client", "credentials"],
+}
 
 
 class LostRegion:
@@ -38,14 +46,20 @@ class LostRegion:
         self.region.collect()
         write_program(self.east.place / "holdfast", '#!/bin/sh\nexec docker exec app_cp_1 holdfast "$@"\n')
         for role, entries in STUBBED.items():
-            shutil.copytree(ROOT / "roles" / role, root / "roles" / role, ignore=shutil.ignore_patterns("argument_specs.yml"))
+            shutil.copytree(
+                ROOT / "roles" / role, root / "roles" / role, ignore=shutil.ignore_patterns("argument_specs.yml")
+            )
             for entry in entries:
                 (root / f"roles/{role}/tasks/{entry}.yml").write_text("[]\n")
         for folder in ("runbooks", "playbooks"):
             (root / folder).mkdir()
-        for name in re.findall(r"import_playbook: (\S+)", Path(shutil.copy(ROOT / "runbooks/recover.yml", root / "runbooks")).read_text()):
+        for name in re.findall(
+            r"import_playbook: (\S+)", Path(shutil.copy(ROOT / "runbooks/recover.yml", root / "runbooks")).read_text()
+        ):
             task = {"ansible.builtin.assert": {"that": f"breaks != '{Path(name).stem}'"}}
-            (root / "runbooks" / name).write_text(json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}]))
+            (root / "runbooks" / name).write_text(
+                json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}])
+            )
 
     def restic(self, node: str, *words: str) -> None:
         given = ["--no-cache", "--password-file", self.root / "password", "--repo", self.repositories / f"host-{node}"]
@@ -55,12 +69,17 @@ class LostRegion:
         for mode, app in (("cp", self.east.cp), ("ap", self.east.ap)):
             wait_for("it takes a write", lambda app=app: app.write(key, key).status == 200)
             nodes = self.region.nodes.values()
-            wait_for("all nodes have it", lambda mode=mode, nodes=nodes: all(node.client().exists(f"{mode}:{key}") for node in nodes))
+            wait_for(
+                "all nodes have it",
+                lambda mode=mode, nodes=nodes: all(node.client().exists(f"{mode}:{key}") for node in nodes),
+            )
 
     def upload(self, *names: str) -> None:
         self.region.collect(names)
         for name in names:
-            self.restic(name, "backup", "--tag", name, f"{self.east.store}/{name}/sets", f"{self.east.store}/{name}/files")
+            self.restic(
+                name, "backup", "--tag", name, f"{self.east.store}/{name}/sets", f"{self.east.store}/{name}/files"
+            )
 
     def replace_with_empty_hosts(self) -> None:
         self.east.stop()
@@ -89,7 +108,10 @@ class LostRegion:
         given = {"reason": "a test of the runbook", "confirm": "east", "breaks": "", "__recovery_interval_seconds": 0}
         given["__restore_restic"] = [*restic, f"--repo={self.repositories}/{{{{ inventory_hostname }}}}"]
         given["__recovery_record_file"] = f"{self.root}/{{{{ inventory_hostname }}}}.recovery"
-        env = {"PATH": f"{self.east.place}:{os.environ['PATH']}", "ANSIBLE_ROLES_PATH": f"{self.root}/roles:{ROOT}/roles"}
+        env = {
+            "PATH": f"{self.east.place}:{os.environ['PATH']}",
+            "ANSIBLE_ROLES_PATH": f"{self.root}/roles:{ROOT}/roles",
+        }
         arguments = ["-i", self.root / "hosts.yml", "-e", json.dumps(given | variables), *options]
         done = playbook(self.root / "runbooks/recover.yml", *arguments, **env)
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
@@ -136,12 +158,15 @@ def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
     lost.replace_with_empty_hosts()
     code, output = lost.recover("--check")
     assert code == 0 and lost.is_untouched(), output
-    with lost.east.docker.override({"start db_g3": Reply(stderr="the daemon does not answer", code=1)}):  # during the data swap
+    # during the data swap
+    with lost.east.docker.override({"start db_g3": Reply(stderr="the daemon does not answer", code=1)}):
         code, output = lost.recover()
     assert code == 2 and "phase 5" in output, output
     code, output = lost.recover(breaks="names")
     assert code == 2 and "phase 5" in output, output
-    assert lost.region.bootstrap()[1]["changed"] is False, "the bootstrap in playbooks/zones.yml must change nothing now"
+    assert lost.region.bootstrap()[1]["changed"] is False, (
+        "the bootstrap in playbooks/zones.yml must change nothing now"
+    )
     lost.start_apps()
     lost.assert_readable("first", "last")
     lost.write_key("since")
@@ -159,7 +184,9 @@ def test_recovery_refuses_bad_repositories_but_needs_only_a_majority_of_them(los
     lost.write_key("undone")
     lost.upload(*lost.region.nodes)
     lost.replace_with_empty_hosts()
-    pack = max((lost.repositories / "host-db_g3/data").rglob("*"), key=lambda path: path.is_file() and path.stat().st_size)
+    pack = max(
+        (lost.repositories / "host-db_g3/data").rglob("*"), key=lambda path: path.is_file() and path.stat().st_size
+    )
     pack.write_bytes(pack.read_bytes()[::-1])
     stored = lost.stored()
     for variables, names in (
@@ -185,8 +212,13 @@ def test_a_deployment_that_still_uploads_is_not_replaced(lost):
     lost.upload(*lost.region.nodes)
     old = shutil.copytree(f"{lost.east.store}/db_g1", lost.root / "old/db_g1")
     lost.replace_with_empty_hosts()
-    upload = f"restic --no-cache -p {lost.root}/password -r {lost.repositories}/host-db_g1 backup --tag db_g1 {old}/sets {old}/files"
+    upload = (
+        f"restic --no-cache -p {lost.root}/password -r {lost.repositories}/host-db_g1 backup --tag db_g1 {old}/sets "
+        f"{old}/files"
+    )
     task = {"ansible.builtin.command": upload, "run_once": True}
-    (lost.root / "playbooks/images.yml").write_text(json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}]))
+    (lost.root / "playbooks/images.yml").write_text(
+        json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}])
+    )
     code, output = lost.recover()
     assert code == 2 and "phase 4" in output and "old host-db_g1" in output and lost.region.states() == [""] * 3, output

@@ -28,15 +28,27 @@ def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restor
     (access / "repository").write_text(str(tmp_path / "repository"))
     (access / "password").write_text("password")
     rules = {
-        "exec backup_db_g1 * holdfast *": lambda call: Exec([sys.executable, "-m", "holdfast", *call.after("holdfast")]),
+        "exec backup_db_g1 * holdfast *": lambda call: Exec(
+            [sys.executable, "-m", "holdfast", *call.after("holdfast")]
+        ),
         "exec --interactive backup_db_g1 tee *": lambda call: Exec(call.args[3:]),
     }
     Stub(tmp_path / "bin/docker", rules)
     # Keep local backups for one second instead of three days, and take a key census on every run instead of daily.
-    settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 0, "local_hours": 1 / 3600}
+    settings = {
+        "host": "a1",
+        "data": f"{tmp_path}/data",
+        "store": f"{tmp_path}/store",
+        "census_hours": 0,
+        "local_hours": 1 / 3600,
+    }
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))
     job = load_file("roles/backup/files/holdfast-backup")
-    for name, value in {"SETTINGS": tmp_path / "settings.json", "STATE": tmp_path / "state", "ACCESS": str(access)}.items():
+    for name, value in {
+        "SETTINGS": tmp_path / "settings.json",
+        "STATE": tmp_path / "state",
+        "ACCESS": str(access),
+    }.items():
         monkeypatch.setattr(job, name, value)
 
     def restic(*arguments):
@@ -45,7 +57,11 @@ def test_local_backups_are_pruned_during_an_outage_and_the_next_upload_is_restor
     with cluster:
         backups = Backups(cluster, store)
         (tmp_path / "data/db_g1").symlink_to(backups.data)
-        ours = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "PYTHONPATH": f"{ROOT}/app/src", "CACHE_DIRECTORY": f"{tmp_path}/cache"}
+        ours = {
+            "PATH": f"{tmp_path}/bin:{os.environ['PATH']}",
+            "PYTHONPATH": f"{ROOT}/app/src",
+            "CACHE_DIRECTORY": f"{tmp_path}/cache",
+        }
         for name, value in (cluster.env("cp") | ours).items():
             monkeypatch.setenv(name, value)
         client, rounds = backups.node.client(), 8

@@ -57,12 +57,16 @@ def two_writes(east: RestoredRegion, first: str, second: str) -> str:
     east.region.collect()
     for app in (east.cp, east.ap):
         assert app.write("k", first).status == 200
-    wait_for("replicated", lambda: all(n.client().hget("ap:k", "v") == first.encode() for n in east.region.nodes.values()))
+    wait_for(
+        "replicated", lambda: all(n.client().hget("ap:k", "v") == first.encode() for n in east.region.nodes.values())
+    )
     between = east.region.moment_between()
     for app in (east.cp, east.ap):
         assert app.write("k", second).status == 200
         assert app.write("new", second).status == 200
-    wait_for("replicated", lambda: all(n.client().hget("ap:new", "v") == second.encode() for n in east.region.nodes.values()))
+    wait_for(
+        "replicated", lambda: all(n.client().hget("ap:new", "v") == second.encode() for n in east.region.nodes.values())
+    )
     east.region.collect()
     return moment(between)
 
@@ -101,7 +105,9 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
     assert "db_g1 CP: 1 keys get an older value, 1 disappear" in output, output
     assert "the daemon does not answer" in output, output
     assert "for example: ap:k (changed)" in output, output
-    assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], "the record must not contain user keys"
+    assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], (
+        "the record must not contain user keys"
+    )
     first_run = east.runs()[-1]
     code, output = east.play("restore_key", face="cp", key="k", to=to)
     assert f"-e abandon={first_run}" in output, output
@@ -130,12 +136,17 @@ def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredR
 
 @pytest.mark.long
 def test_a_run_that_swapped_no_data_can_be_abandoned(east: RestoredRegion) -> None:
-    """Three cases: interrupted after fencing one node, no node fenced, and interrupted while stopping the fenced nodes."""
+    """Three cases: interrupted after fencing one node, no node fenced, and interrupted while stopping the fenced
+    nodes.
+    """
     to = two_writes(east, "old", "new")
     kept = east.kept()
     for fault, expected in (
         (fence_misses(east, "db_g2", "db_g3", status=Reply(stderr="nobody answers", code=1)), "nobody answers"),
-        (fence_misses(east, *east.region.nodes), "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped."),
+        (
+            fence_misses(east, *east.region.nodes),
+            "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped.",
+        ),
         ({"stop db_g3": Reply(stderr="the daemon is busy", code=1)}, "the daemon is busy"),
     ):
         with east.docker.override(fault):
@@ -171,7 +182,10 @@ def test_no_data_is_swapped_if_the_fence_misses_a_node(east: RestoredRegion) -> 
 
 @pytest.mark.long
 def test_a_restore_that_promoted_only_some_nodes_can_be_resumed(east: RestoredRegion) -> None:
-    """Two of three nodes are promoted. That quorum accepts writes, but cannot read restored keys until the third is promoted."""
+    """Two of three nodes are promoted.
+
+    That quorum accepts writes, but cannot read restored keys until the third is promoted.
+    """
     to = two_writes(east, "before", "after")
     with east.docker.override({"* region adopt*": lambda call: east.docker.holdfast(call, PARTIAL_ADOPTION)}):
         code, output = east.play("restore_region", to=to, confirm="east")
@@ -246,7 +260,10 @@ def test_after_a_mass_deletion_a_host_without_spare_memory_restores_without_a_pr
 
 @pytest.mark.long
 def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
-    """A run that loses its lock while fencing swaps no data; one that loses it while swapping promotes no node. A rerun finishes."""
+    """A run that loses its lock while fencing swaps no data; one that loses it while swapping promotes no node.
+
+    A rerun finishes.
+    """
     to = two_writes(east, "kept", "undone")
     kept, lock = east.kept(), east.root / "db_g1.lock"
 
@@ -270,7 +287,8 @@ def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
 def test_rerunning_a_completed_restore_swaps_no_data(east: RestoredRegion) -> None:
     """Simulates a restore that finished but was not marked as ended.
 
-    The nodes vote, so a rerun neither fences them nor swaps their data, even if the saved pre-restore data has been deleted.
+    The nodes vote, so a rerun neither fences them nor swaps their data, even if the saved pre-restore data has been
+    deleted.
     """
     to = two_writes(east, "then", "now")
     code, output = east.play("restore_region", to=to, confirm="east")

@@ -1,4 +1,6 @@
-"""Role restore on real nodes: a restored node votes only after repair, the old data is kept, and a refusal changes nothing."""
+"""Role restore on real nodes: a restored node votes only after repair, the old data is kept, and a refusal changes
+nothing.
+"""
 
 import fcntl
 import json
@@ -54,7 +56,10 @@ def test_a_restored_node_votes_only_after_repair(restores):
 
 @pytest.mark.long
 def test_an_emptied_node_is_refilled_from_its_peers_and_undo_restores_its_data(restores):
-    """Empties the node with restore_to=nothing, then undoes that. After the undo, the node needs another repair before it votes."""
+    """Empties the node with restore_to=nothing, then undoes that.
+
+    After the undo, the node needs another repair before it votes.
+    """
     app = restores.cluster.run("serve")
     assert app.write("before", "1").status == 200
     code, output = restores.play("find", "others", "make", "swap", restore_to="nothing", restore_run="first")
@@ -154,7 +159,9 @@ def test_the_suggested_command_takes_the_fresh_backup_of_a_stopped_node(restores
         code, output = restores.play("find", check=check, restore_to=to)
         assert code != 0, output
     for command in re.search("`(docker start .*?)`", output)[1].split(" && "):
-        subprocess.run(shlex.split(command), check=True, env=os.environ | {"PATH": f"{restores.place}:{os.environ['PATH']}"})
+        subprocess.run(
+            shlex.split(command), check=True, env=os.environ | {"PATH": f"{restores.place}:{os.environ['PATH']}"}
+        )
         restores.node.wait()
     code, output = restores.play("find", restore_to=to)
     assert code == 0 and "fresh backup was taken" not in output, output
@@ -170,7 +177,10 @@ def test_a_restore_from_the_repository_uploads_a_fresh_backup_first(restores, sy
 
 
 def test_a_drill_refreshes_only_outdated_backups(tmp_path):
-    """A refresh takes a new backup on the node's host. That host may be gone, so it must not be needed if the backup is recent."""
+    """A refresh takes a new backup on the node's host.
+
+    That host may be gone, so it must not be needed if the backup is recent.
+    """
     systemctl = Stub(tmp_path / "systemctl", {"start holdfast-backup@*": ""})
     backups = [
         {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
@@ -178,10 +188,14 @@ def test_a_drill_refreshes_only_outdated_backups(tmp_path):
     ]
     task = {"ansible.builtin.import_role": {"name": "restore", "tasks_from": "refresh"}}
     given = {"restore_to": "2026-05-01T10:14:59Z", "restore_backups": backups}
-    (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "vars": given, "tasks": [task]}]))
+    (tmp_path / "play.yml").write_text(
+        json.dumps([{"hosts": "localhost", "gather_facts": False, "vars": given, "tasks": [task]}])
+    )
     for options in (["--check"], []):
         done = playbook(tmp_path / "play.yml", "-i", "unused,", *options, PATH=f"{tmp_path}:{os.environ['PATH']}")
-        assert done.returncode == 0 and "systemctl start holdfast-backup@db_g1" in done.stdout, done.stdout + done.stderr
+        assert done.returncode == 0 and "systemctl start holdfast-backup@db_g1" in done.stdout, (
+            done.stdout + done.stderr
+        )
     assert systemctl.called() == ["start holdfast-backup@db_g1"]
 
 
@@ -190,8 +204,9 @@ def test_impossible_restores_are_refused_before_any_change(restores):
     before = restores.tree()
     refused = restores.play("find")[1]
     assert (
-        "there is no backup of db_g1 here, and no access to the repository. Nothing was changed. Fix: run playbooks/backup.yml" in refused
-    )
+        "there is no backup of db_g1 here, and no access to the repository. Nothing was changed. Fix: "
+        "run playbooks/backup.yml"
+    ) in refused
     assert restores.tree() == before
     restores.backups.collect()
     before = restores.tree()
@@ -269,7 +284,9 @@ def test_a_host_without_local_backups_restores_from_the_repository(restores, rep
     restores.docker.add({"inspect *.State.Status* db_g2": "exited"})
     left = restores.tree()
     for expected, variables in {
-        "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {"password": "wrong"},
+        "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {
+            "password": "wrong"
+        },
         "is after the newest backup": {"restore_to": "2090-01-01T00:00:00Z"},
         "is before the first": {"restore_to": "2020-01-01T00:00:00Z"},
         "there is no backup of db_g2 in this host's repository": {"tag": "db_g2"},
@@ -284,7 +301,9 @@ def test_a_host_without_local_backups_restores_from_the_repository(restores, rep
         assert code != 0 and expected in output, output
     assert restores.tree() == left
     for to, there in ((moment(first), 0), ("newest", 1)):
-        code, output = restores.play("find", "make", "swap", restore_to=to, restore_run=f"run-{there}", __restore_restic=repo.restic())
+        code, output = restores.play(
+            "find", "make", "swap", restore_to=to, restore_run=f"run-{there}", __restore_restic=repo.restic()
+        )
         assert code == 0, output
         assert restores.node.client().exists("cp:younger") == there and restores.state() == "recovering"
         assert [path.name for path in (restores.data / ".restore").iterdir()] == []

@@ -73,7 +73,9 @@ class LoopbackSite:
 
     def connect(self) -> socket.socket:
         powered = [zone for zone in self.zones if zone.powered]
-        return socket.create_connection(("127.0.0.1", next((zone for zone in powered if zone.app.ready()), powered[0]).port))
+        return socket.create_connection(
+            ("127.0.0.1", next((zone for zone in powered if zone.app.ready()), powered[0]).port)
+        )
 
     @contextlib.contextmanager
     def zone_killed(self, edge):
@@ -92,8 +94,12 @@ class LoopbackSite:
             west.nodes[name].client().set("holdfast:heartbeat", int(time.time() * 1000))
             (east.root / "redis" / name).mkdir(parents=True)
             (east.root / "redis" / name / "replication.conf").touch()
-        env = east.env("cp", LOCAL_NODES=",".join(NAMES), REDIS_USERNAME="tester", HOST_DIR=str(east.root), PEER_REGION="west")
-        with subprocess.Popen([*cluster.program(None), "switchover", "--epoch=2", "--reason=a test"], env=env) as worker:
+        env = east.env(
+            "cp", LOCAL_NODES=",".join(NAMES), REDIS_USERNAME="tester", HOST_DIR=str(east.root), PEER_REGION="west"
+        )
+        with subprocess.Popen(
+            [*cluster.program(None), "switchover", "--epoch=2", "--reason=a test"], env=env
+        ) as worker:
             wait_for("west is fenced", lambda: "fenced" in west.states())
             yield
         assert worker.returncode == 0
@@ -194,7 +200,9 @@ class TestOnLoopback(Steps):
     def test_the_manuals_commands_show_the_holder_and_remove_only_its_lock(self, project):
         def typed(number: int, lock_id: str = "") -> subprocess.CompletedProcess:
             script = manual("sh")[number].replace(MANUAL_URL, URL).replace("infra/network", project.key)
-            return subprocess.run(["sh", "-c", script.replace("LOCK_ID", lock_id)], capture_output=True, **project.options)
+            return subprocess.run(
+                ["sh", "-c", script.replace("LOCK_ID", lock_id)], capture_output=True, **project.options
+            )
 
         with project.paused_apply(2):
             holder = json.loads(succeeded(typed(1)).stdout)["lock"]
@@ -220,7 +228,9 @@ class TestOnLoopback(Steps):
         def client(*words, stdin=""):
             env = {"HOLDFAST_URL": site.url, "HOLDFAST_TOKEN": site.token, "HOLDFAST_CA_FILE": site.ca_file}
             command = [sys.executable, "-m", "holdfast_client", *words]
-            return succeeded(subprocess.run(command, cwd=ROOT / "client/src", env=env, input=stdin, capture_output=True, text=True)).stdout
+            return succeeded(
+                subprocess.run(command, cwd=ROOT / "client/src", env=env, input=stdin, capture_output=True, text=True)
+            ).stdout
 
         project = new_project
         project.options["env"]["TF_ENCRYPTION"] = ENCRYPTION
@@ -234,23 +244,37 @@ class TestOnLoopback(Steps):
 
 
 def example(number: int, site: LoopbackSite):
-    return yaml.safe_load(manual("yaml")[number].replace(MANUAL_URL, site.url).replace("ca.pem", site.ca_file).replace("TOKEN", site.token))
+    return yaml.safe_load(
+        manual("yaml")[number]
+        .replace(MANUAL_URL, site.url)
+        .replace("ca.pem", site.ca_file)
+        .replace("TOKEN", site.token)
+    )
 
 
 def test_traefik_reloads_its_configuration_when_the_key_changes(site, tmp_path):
     port, log = cluster.free_port(), tmp_path / "traefik.log"
-    static = {"entryPoints": {"web": {"address": f"127.0.0.1:{port}"}}, "ping": {"manualRouting": True, "entryPoint": "web"}}
+    static = {
+        "entryPoints": {"web": {"address": f"127.0.0.1:{port}"}},
+        "ping": {"manualRouting": True, "entryPoint": "web"},
+    }
     static["global"] = {"checkNewVersion": False, "sendAnonymousUsage": False}
     (tmp_path / "traefik.yml").write_text(yaml.safe_dump(example(0, site) | static))
     command = [installed("traefik", tmp_path), f"--configFile={tmp_path}/traefik.yml"]
-    with log.open("w") as out, subprocess.Popen(command, env={}, stdout=out, stderr=out) as traefik, requests.Session() as browser:
+    with (
+        log.open("w") as out,
+        subprocess.Popen(command, env={}, stdout=out, stderr=out) as traefik,
+        requests.Session() as browser,
+    ):
         browser.trust_env = False
         try:
             wait_for("the proxy listens", lambda: listens(port), logs=[log])
             for path in ("/first", "/second"):
                 url, router = f"http://127.0.0.1:{port}{path}", {"rule": f"Path(`{path}`)", "service": "ping@internal"}
                 assert browser.get(url, timeout=10).status_code == 404
-                Client(site.url, site.token, site.ca_file).put("config/traefik", json.dumps({"http": {"routers": {"only": router}}}))
+                Client(site.url, site.token, site.ca_file).put(
+                    "config/traefik", json.dumps({"http": {"routers": {"only": router}}})
+                )
                 wait_for("the proxy serves", lambda url=url: browser.get(url, timeout=10).ok, logs=[log])
         finally:
             traefik.kill()

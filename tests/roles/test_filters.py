@@ -19,13 +19,24 @@ VALUES = [
     ("sysctl_drift", [{"a.*.b": 0, "range": "1 2"}, ["a.x.b = 0", "a.x.y.b = 1", "range = 1\t2"]], []),
     ("sysctl_drift", [{"a.*.b": 0, "missing": 1}, ["a.x.b = 0", "a.y.b = 1"]], ["a.*.b", "missing"]),
     ("invalid_openings", [[{"name": "a", "ports": [1, "65535"], "from": ["any"]}, {"name": "b", "ports": [1]}]], ["b"]),
-    *(("invalid_openings", [[{"name": "a", "ports": ports, "from": ["any"]}]], ["a"]) for ports in ([], [0], [1, 65536], ["ssh"])),
+    *(
+        ("invalid_openings", [[{"name": "a", "ports": ports, "from": ["any"]}]], ["a"])
+        for ports in ([], [0], [1, 65536], ["ssh"])
+    ),
     ("dns_addresses", [{"east": EDGES}, []], {"east": ["A", "B", "A6"]}),
     ("dns_addresses", [{"east": EDGES}, ["1"]], {"east": ["B"]}),
-    ("dns_check_targets", [EDGES[:1], {}], [{"address": address, "zone": "1", "host": "one"} for address in ("A", "A6")]),
+    (
+        "dns_check_targets",
+        [EDGES[:1], {}],
+        [{"address": address, "zone": "1", "host": "one"} for address in ("A", "A6")],
+    ),
     ("dns_check_targets", [EDGES[1:], {"B": "C"}], [{"address": "B", "zone": "b", "host": "B", "via": "C"}]),
     ("ssh_route", [HOST, ["-C", "", "-4"]], ["a1", 0, "-C -4"]),
-    ("ssh_route", [HOST | {"ansible_host": "A", "ansible_user": "a b", "ansible_ssh_args": ""}, ["-C", "", ""]], ["A", 0, "-l 'a b'"]),
+    (
+        "ssh_route",
+        [HOST | {"ansible_host": "A", "ansible_user": "a b", "ansible_ssh_args": ""}, ["-C", "", ""]],
+        ["A", 0, "-l 'a b'"],
+    ),
     ("rollout_batches", [2, ["failover"]], [["app_cp_1", "app_ap_1"], ["app_cp_2", "app_ap_2", "failover"]]),
     ("probe_targets", [[{"zone": 1, "cp": "C", "ap": "A"}]], ["--target", "1/cp=C", "--target", "1/ap=A"]),
     ("rolled_back_sources", [{"app": "bad"}, LOCKED, [LEFT]], {"app": LEFT}),
@@ -33,7 +44,11 @@ VALUES = [
     *(("rolled_back_sources", [{"app": "bad"}, locked, [LEFT]], {}) for locked in ({}, LOCKED | LEFT)),
     ("has_voters", [{"nodes": {"a": {"state": "blank"}, "b": {"state": "promoted"}}}], True),
     ("has_voters", [{"nodes": {"member": {"state": "recovering"}}}], False),
-    ("rotated_users", [{"retired": {PASSWORD: "1"}, "given": {PASSWORD: "2"}}], [{"name": "replica", "old": "1", "new": "2"}]),
+    (
+        "rotated_users",
+        [{"retired": {PASSWORD: "1"}, "given": {PASSWORD: "2"}}],
+        [{"name": "replica", "old": "1", "new": "2"}],
+    ),
 ]
 
 
@@ -53,15 +68,28 @@ PLAN = {"host": "a1", "nodes": ["db_g1"], "others": [{"name": "db_g2"}], "lives"
 #: Filters that return lines of text, with the name that each line must mention.
 LINES = [
     ("node_problems", [status(peers=[], confirmed=False), ["db"]], []),
-    *(("node_problems", [result, ["db"]], []) for result in (status(), status(0, state="fenced"), status(role="replica", link="up"))),
-    *(("node_problems", [result, ["db"]], ["db"]) for result in (status(state="recovering"), status(confirmed=False), {"skipped": True})),
-    *(("node_problems", [result, ["db"]], ["db"]) for result in (status(reachable=False), status(role="replica", link="down"))),
+    *(
+        ("node_problems", [result, ["db"]], [])
+        for result in (status(), status(0, state="fenced"), status(role="replica", link="up"))
+    ),
+    *(
+        ("node_problems", [result, ["db"]], ["db"])
+        for result in (status(state="recovering"), status(confirmed=False), {"skipped": True})
+    ),
+    *(
+        ("node_problems", [result, ["db"]], ["db"])
+        for result in (status(reachable=False), status(role="replica", link="down"))
+    ),
     ("container_problems", [printed(states=STATES), STATES, False], ["app_ap_1", "app_cp_2"]),
     ("container_problems", [printed(states=STATES, serves=False), STATES, False], ["app_cp_2"]),
     ("container_problems", [printed(states=STATES), ["db", "app_cp_2", "missing"], True], ["db", "missing"]),
     ("instance_problems", [LISTING, ["a1", "a2", "a3", "a4"], "v1"], ["a2", "a3", "a4"]),
     ("rollout_summary", [{"a1": []}, {}, NEW, []], ["v2"]),
-    ("rollout_summary", [{"a1": [], "b1": ["app"]}, OLD, NEW, [NEW | {"left": {"at": 1, "why": "p99"}}]], ["v1", "b1", "app_cpus", "p99"]),
+    (
+        "rollout_summary",
+        [{"a1": [], "b1": ["app"]}, OLD, NEW, [NEW | {"left": {"at": 1, "why": "p99"}}]],
+        ["v1", "b1", "app_cpus", "p99"],
+    ),
     ("replacement_steps", [PLAN, "NEW", ["logs"]], ["OLD", "NEW", "db_g2", "logs"]),
     ("replacement_steps", [PLAN | {"lives": True, "votes": False}, "NEW", []], ["db_g1"]),
     ("leftover_lines", [[{"name": "/old", "what": "data", "bytes": 1, "days": 2}], "a1"], ["a1 /old"]),

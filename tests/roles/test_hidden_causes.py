@@ -51,7 +51,9 @@ def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
     assert code == 2 and "db_g1" in output and "OK OK" in output, output
     node.execute_command("ACL", "SETUSER", "service", f"<{OLD}")
     assert run(tmp_path, listed, **given)[0] == 0
-    assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, "the check must pass on a host without nodes"
+    assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, (
+        "the check must pass on a host without nodes"
+    )
 
 
 def test_the_redis_error_for_a_rejected_replication_password_is_shown(tmp_path, node):
@@ -82,7 +84,11 @@ def test_the_htpasswd_error_is_shown(tmp_path):
 
 
 def test_site_shows_the_message_of_a_task_with_no_log(tmp_path):
-    task = {"ansible.builtin.assert": {"that": "false", "fail_msg": "the password is too short"}, "no_log": True, "loop": [1]}
+    task = {
+        "ansible.builtin.assert": {"that": "false", "fail_msg": "the password is too short"},
+        "no_log": True,
+        "loop": [1],
+    }
     watcher = Watcher(type("Step", (), {"say": print, "sub": print})())
     for line in run(tmp_path, [task], "-v")[1].splitlines():
         watcher.line(line)

@@ -13,7 +13,10 @@ import pytest
 from tests.support.plays import entry_point, run_play
 from tests.support.role_modules import copy_role
 
-LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); sys.stdin.read()"
+LISTEN = (
+    "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); "
+    "sys.stdin.read()"
+)
 
 
 @contextlib.contextmanager
@@ -22,7 +25,9 @@ def listener(place: Path, name: str) -> Iterator[int]:
     program = place / name
     shutil.copy(os.path.realpath(sys.executable), program)
     env = {"PYTHONHOME": sys.base_prefix}
-    with subprocess.Popen([program, "-c", LISTEN], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as process:
+    with subprocess.Popen(
+        [program, "-c", LISTEN], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env
+    ) as process:
         assert process.stdin
         assert process.stdout
         yield int(process.stdout.readline())
@@ -43,7 +48,11 @@ def test_preflight_refuses_ports_held_by_anything_but_docker(tmp_path, role):
         nodes = [{"name": f"db_g{n}", "address": "127.0.0.1", "port": port} for n, port in ((1, first), (2, second))]
         return preflight(tmp_path, role, redis_node_nodes=nodes, redis_node_peers=[])
 
-    with listener(tmp_path, "dockerd") as engine, listener(tmp_path, "docker-proxy") as proxy, listener(tmp_path, "nginx") as other:
+    with (
+        listener(tmp_path, "dockerd") as engine,
+        listener(tmp_path, "docker-proxy") as proxy,
+        listener(tmp_path, "nginx") as other,
+    ):
         done = check(engine, proxy)
         assert done.returncode == 0, done.stdout
         done = check(engine, other)

@@ -1,4 +1,6 @@
-"""Every boolean and numeric role variable behaves the same when given as a string, in all templates, conditions and arguments."""
+"""Every boolean and numeric role variable behaves the same when given as a string, in all templates, conditions and
+arguments.
+"""
 
 import json
 import shutil
@@ -64,7 +66,9 @@ def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str],
     shutil.copytree(ROOT / "inventories/production", place)
     names = {name for name in OPTIONS if "password" in name or "secret" in name or "passphrase" in name}
     secrets: dict[str, Any] = {f"vault_{name}": f"a long secret for {name}" for name in names}
-    secrets["vault_app_api_tokens"] = [{"name": role, "role": role, "sha256": "0" * 64} for role in ("read", "write", "admin")]
+    secrets["vault_app_api_tokens"] = [
+        {"name": role, "role": role, "sha256": "0" * 64} for role in ("read", "write", "admin")
+    ]
     (place / "group_vars/all/vault.yml").write_text(yaml.safe_dump(secrets))
 
     init_plugin_loader()
@@ -89,7 +93,11 @@ def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str],
         "ansible_playbook_python": sys.executable,
         "playbook_dir": str(ROOT / "playbooks"),
     }
-    context |= {"ansible_search_path": [str(role) for role in roles(ROOT)], "role_path": str(ROOT / "roles/backup"), **FACTS}
+    context |= {
+        "ansible_search_path": [str(role) for role in roles(ROOT)],
+        "role_path": str(ROOT / "roles/backup"),
+        **FACTS,
+    }
     readers = {*BOOLEANS, *NUMBERS, "lookup('derived'"}
     wanted = [(file, text) for file, text in templates(ROOT) if any(name in text for name in readers)]
 
@@ -118,7 +126,10 @@ def trusted(value: Any) -> Any:
     ("typed", "text"),
     [
         (False, "false"),
-        *(pytest.param(*pair, marks=pytest.mark.long) for pair in ((True, "Yes"), (True, "true"), (False, "off"), (False, "0"))),
+        *(
+            pytest.param(*pair, marks=pytest.mark.long)
+            for pair in ((True, "Yes"), (True, "true"), (False, "off"), (False, "0"))
+        ),
     ],
 )
 def test_booleans_given_as_strings_render_the_same(render, typed, text):
@@ -135,7 +146,10 @@ def test_numbers_given_as_strings_render_the_same(render, typed, text):
 
 
 def test_every_variable_is_rendered_successfully_at_least_once(render):
-    """The tests above prove nothing for a template that fails to render. If this fails, add the missing value to FACTS."""
+    """The tests above prove nothing for a template that fails to render.
+
+    If this fails, add the missing value to FACTS.
+    """
     results = render({})
     good = " ".join(text for (_, text), result in results.items() if not result.startswith("failed: "))
     failed = {place: result for place, result in results.items() if result.startswith("failed: ")}

@@ -36,7 +36,10 @@ def test_node_lists_accept_several_separators_and_host_names(given, expected):
 @pytest.mark.parametrize(
     ("name", "given", "expected"),
     [
-        *[("duration_seconds", given, 5400) for given in (5400, "5400", "5400s", "5400 s", "90m", "90 min", "1h30m", "1.5h")],
+        *[
+            ("duration_seconds", given, 5400)
+            for given in (5400, "5400", "5400s", "5400 s", "90m", "90 min", "1h30m", "1.5h")
+        ],
         *[("duration_seconds", given, given) for given in ("", "yes", "-5", "5ms", "1,800", "1 800", "inf")],
         ("utc_timestamp", 1777630499000, "2026-05-01T10:14:59Z"),
         ("utc_timestamp", datetime(2026, 5, 1, 10, 14, 59, tzinfo=UTC), "2026-05-01T10:14:59Z"),
@@ -65,12 +68,15 @@ def test_hosts_receive_timestamps_in_the_format_that_every_release_parses(tmp_pa
 
 
 @pytest.mark.parametrize(
-    "runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)]
+    "runbook",
+    [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)],
 )
 def test_the_example_command_in_the_runbooks_header_works(tmp_path, runbook):
     text = (ROOT / f"runbooks/{runbook}.yml").read_text().replace("\\\n#", "")  # join continued lines
     [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", text)
     # The stub hosts do not accept SSH, so they cannot be fenced, and the stub roles set no facts.
-    own = tuple(name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name not in ("accept_unfenced", "drill_zone_target"))
+    own = tuple(
+        name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name not in ("accept_unfenced", "drill_zone_target")
+    )
     done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)
     assert done.code == 0 and done.called, done.output

@@ -24,20 +24,28 @@ def test_the_documented_runbook_works(tmp_path):
     (tmp_path / "zones").write_text("[zones]\na1 ansible_connection=local ansible_become=False\n")
     motd.touch()
     [options] = re.findall(r"# Command: .* INVENTORY (.*)", example)
-    done = playbook(file, "-i", tmp_path / "hosts.yml", "-i", tmp_path / "zones", *shlex.split(options), "-e", "confirm=a1")
+    done = playbook(
+        file, "-i", tmp_path / "hosts.yml", "-i", tmp_path / "zones", *shlex.split(options), "-e", "confirm=a1"
+    )
     assert done.returncode == 0 and motd.read_text() == "disk swap at 14:00\n", done.stdout + done.stderr
     assert runs.records()[0]["verdict"] == "passed" and not runs.lock("a1")
 
 
 def test_help_lists_the_declared_arguments():
-    output = subprocess.check_output([sys.executable, ROOT / "bin/holdfast-deploy", "run", "dr_follow", "--help"], text=True)
+    output = subprocess.check_output(
+        [sys.executable, ROOT / "bin/holdfast-deploy", "run", "dr_follow", "--help"], text=True
+    )
     assert re.findall(r"^  (\w+)=", output, re.M) == ["to", "replay", "confirm", "reason", "take_over_lock"]
 
 
 @pytest.mark.parametrize(
     ("runbook", "accepted", "refused"),
     [
-        ("dr_failover", "to=east drill=yes fault=link by=itself accept_data_loss=0", "drill=no fault=none by= accept_data_loss=lots"),
+        (
+            "dr_failover",
+            "to=east drill=yes fault=link by=itself accept_data_loss=0",
+            "drill=no fault=none by= accept_data_loss=lots",
+        ),
         ("dr_follow", "to=east replay=", "to=west replay=all"),
         ("deploy", "to=3F2A91C2", "to=3f2a91c2x"),
         ("restore_node", "host=a1 node=a1 undo=run", "host=o1 node= to=newest to="),
@@ -56,7 +64,9 @@ def test_one_wrong_argument_spoils_a_valid_command(runbook, accepted, refused):
     assert [pair for pair in refused.split() if not errors(f"{accepted} {pair}")] == []
 
 
-@pytest.mark.parametrize("fields", [{"requird": True}, {"required": "no"}, {"type": "hots"}, {"choices": "ab"}, {"when": "other=1"}])
+@pytest.mark.parametrize(
+    "fields", [{"requird": True}, {"required": "no"}, {"type": "hots"}, {"choices": "ab"}, {"when": "other=1"}]
+)
 def test_a_mistake_in_a_declaration_is_an_error(fields):
     with pytest.raises(ValueError, match="mine"):
         declaration.parse({"mine": {"help": "any"} | fields})

@@ -1,4 +1,7 @@
-"""The checks that a failover or failback makes before its point of no return. Real runbooks, with the stubs of runbook_stage.py."""
+"""The checks that a failover or failback makes before its point of no return.
+
+Real runbooks, with the stubs of runbook_stage.py.
+"""
 
 import os
 import re
@@ -42,7 +45,9 @@ def failover(tmp_path, regions, ssh):
     stage._role("redis_node", "promote", *detach)
     for node in east.nodes.values():
         node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node configures it
-    return lambda *options, **more: stage.run("dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more)
+    return lambda *options, **more: stage.run(
+        "dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more
+    )
 
 
 @pytest.mark.long
@@ -59,7 +64,9 @@ def test_the_suggested_option_completes_a_failover_with_a_long_dead_primary(regi
     assert refused.records[0]["failed_phase"] == "phase 2 Preflight"
     [option] = set(re.findall(r"-e (\w+=\S+)", refused.output))
     done = failover("-e", option, reason=reason)
-    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.output
+    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, (
+        done.output
+    )
     assert [east.nodes[name].client().role()[0] for name in NAMES] == [b"master", b"slave", b"master"]
     assert east.guard("db_g1")["reason"] == reason
     app = east.run("serve", "cp")
@@ -90,15 +97,21 @@ def credentials(tmp_path):
 @pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
 def test_dns_is_checked_in_preflight(runbook):
     """test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
-    assert "dns_failover/check_point" in [entry for play in plays(runbook) if phase_of(play) == "2 Preflight" for entry in entries(play)]
+    assert "dns_failover/check_point" in [
+        entry for play in plays(runbook) if phase_of(play) == "2 Preflight" for entry in entries(play)
+    ]
 
 
-@pytest.mark.parametrize(("runbook", "switch"), [("dr_failover", "promote"), pytest.param("open_region", "open", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("runbook", "switch"), [("dr_failover", "promote"), pytest.param("open_region", "open", marks=pytest.mark.long)]
+)
 def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage, credentials, runbook, switch):
     os.remove(credentials["drill_authorization_file"])
     done = stage.run(runbook, **credentials)
     assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.output
-    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), "must warn before Confirm"
+    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), (
+        "must warn before Confirm"
+    )
     [record] = done.records
     assert record["facts"]["outcome"] == "switched, not verified" in done.output.partition("Verdict:")[2], done.output
     assert drill.parse(record, record["run"]).runbook == runbook, "the record must still parse as format 1"
@@ -112,7 +125,10 @@ def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight
 
 @pytest.mark.parametrize(
     ("runbook", "lost"),
-    [pytest.param("restore_node", "drill_authorization_file", marks=pytest.mark.long), ("dr_failback", "drill_ca_file")],
+    [
+        pytest.param("restore_node", "drill_authorization_file", marks=pytest.mark.long),
+        ("dr_failback", "drill_ca_file"),
+    ],
 )
 def test_other_runbooks_refuse_an_empty_credential_file_before_any_change(stage, credentials, runbook, lost):
     os.truncate(credentials[lost], 0)
@@ -132,12 +148,18 @@ def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, creden
 def no_route():
     """Variables for an edge that drops connection attempts, because its listen queue is full."""
     with socket.create_server(("127.0.0.2", 0), backlog=0) as edge, socket.create_connection(edge.getsockname()):
-        yield {"drill_edge_addresses": ["127.0.0.2"], "drill_edge_port": edge.getsockname()[1], "drill_resolvers": ["127.0.0.1"]}
+        yield {
+            "drill_edge_addresses": ["127.0.0.2"],
+            "drill_edge_port": edge.getsockname()[1],
+            "drill_resolvers": ["127.0.0.1"],
+        }
 
 
 def test_a_rollout_is_refused_without_a_route_to_the_edges(stage, credentials, no_route):
     refused = stage.run("deploy", **credentials, **no_route)
-    assert refused.code == 2 and "127.0.0.2" in refused.output and "versions/look" not in called(refused), refused.output
+    assert refused.code == 2 and "127.0.0.2" in refused.output and "versions/look" not in called(refused), (
+        refused.output
+    )
 
 
 @pytest.mark.long
@@ -157,7 +179,9 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
 
 @pytest.mark.long
 @pytest.mark.parametrize("owner", ["west", "east"])
-def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(tmp_path, credentials, ssh, owner):
+def test_an_automatic_drill_passes_only_if_every_host_is_promoted_and_otherwise_shows_the_agents_reason(
+    tmp_path, credentials, ssh, owner
+):
     """Fails over to east. `owner` is the region in the guard of db_g2, which is on the second host."""
     rules = {
         LIST_RUNNING: "edge app_cp_1 app_ap_1",

@@ -1,4 +1,7 @@
-"""runbooks/find_slow.yml takes components out of service and returns them. Real tasks, with fake `holdfast` and `docker`."""
+"""runbooks/find_slow.yml takes components out of service and returns them.
+
+Real tasks, with fake `holdfast` and `docker`.
+"""
 
 import json
 import os
@@ -44,7 +47,9 @@ class Zones:
             there = self.stage.place / "roles" / role
             for name in [*(f"tasks/{file}.yml" for file in files), "defaults/main.yml", "vars/main.yml"]:
                 (there / name).parent.mkdir(exist_ok=True)
-                (there / name).write_text((ROOT / "roles" / role / name).read_text().replace("/opt/holdfast", str(place)))
+                (there / name).write_text(
+                    (ROOT / "roles" / role / name).read_text().replace("/opt/holdfast", str(place))
+                )
         shutil.copytree(ROOT / "roles/redis_node/library", self.stage.place / "roles/redis_node/library")
         self.more = {
             "ansible_python_interpreter": f"{place}/{{{{ inventory_hostname }}}}",
@@ -92,9 +97,10 @@ def test_without_a_target_the_runbook_only_reports(zones):
     report = zones.run()
     assert report.code == 0 and zones.docker_calls() == [], report.output
     assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in report.output, report.output
-    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in report.output and "Skipped: west (not the active region)." in report.output, (
-        report.output
-    )
+    assert (
+        "-e out=a1/db_g1 -e '{reason: high latency}'" in report.output
+        and "Skipped: west (not the active region)." in report.output
+    ), report.output
 
 
 INSTANCES = ["app_ap_1", "app_cp_1", "app_replicate"]
@@ -121,7 +127,9 @@ def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(
         refused = zones.run(**given)
         assert refused.code == 2 and expected in refused.output and zones.docker_calls() == [], refused.output
     back = zones.run(back="a1")
-    assert back.code == 0 and zones.docker_calls() == [f"start a1 {name}" for name in ["db_g1", *INSTANCES]], back.output
+    assert back.code == 0 and zones.docker_calls() == [f"start a1 {name}" for name in ["db_g1", *INSTANCES]], (
+        back.output
+    )
     assert not zones.stopped
 
 
@@ -136,4 +144,6 @@ def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(
 )
 def test_an_invalid_target_is_refused_before_any_change(zones, given, expected):
     refused = zones.run(**given)
-    assert refused.code == 2 and expected in refused.output and not refused.called and "is undefined" not in refused.output, refused.output
+    assert (
+        refused.code == 2 and expected in refused.output and not refused.called and "is undefined" not in refused.output
+    ), refused.output

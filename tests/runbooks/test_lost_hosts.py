@@ -12,7 +12,10 @@ from tests.support.plays import play_calling, run, task_file
 
 
 class Zones:
-    """How playbooks/zones.yml detects the active region. East is the initial region; host `old` may report that west is active now."""
+    """How playbooks/zones.yml detects the active region.
+
+    East is the initial region; host `old` may report that west is active now.
+    """
 
     def __init__(self, place):
         self.place = place
@@ -97,7 +100,11 @@ class NameServers:
         hosts = {}
         for name, (reached, server) in servers.items():
             observed = {"answers": server is not None, "server": server or "192.0.2.1"}
-            hosts[name] = {"ansible_host": "127.0.0.1", "ansible_port": self.port if reached else 1, "observed": observed}
+            hosts[name] = {
+                "ansible_host": "127.0.0.1",
+                "ansible_port": self.port if reached else 1,
+                "observed": observed,
+            }
         code, output = run(self.place, self.play, hosts)
         return code, [name for name in servers if f"MOVED by {name}" in output], output
 
@@ -117,7 +124,14 @@ REACHABLE, UNREACHABLE = True, False
         ({"one": (REACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, ["one"]),
         ({"one": (UNREACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, []),
     ],
-    ids=["both", "one is down", "one is stopped", "one cannot be reached and answers", "one primary for both", "nobody moves the primary"],
+    ids=[
+        "both",
+        "one is down",
+        "one is stopped",
+        "one cannot be reached and answers",
+        "one primary for both",
+        "nobody moves the primary",
+    ],
 )
 def test_a_live_name_server_that_cannot_be_updated_stops_a_failover(tmp_path, ssh, servers, moved):
     code, found, output = NameServers(tmp_path, ssh).run(**servers)

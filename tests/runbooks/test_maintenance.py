@@ -1,4 +1,7 @@
-"""Maintenance runbooks check what remains first. The check is real, as are both regions and the witness; the other roles are stubs."""
+"""Maintenance runbooks check what remains first.
+
+The check is real, as are both regions and the witness; the other roles are stubs.
+"""
 
 import json
 import shlex
@@ -45,7 +48,9 @@ def stage(tmp_path, world):
     for host, region in (("a1", world.west), ("b1", world.west), ("d1", world.east)):
         (tmp_path / host).mkdir()
         settings = [f"{name}={value}" for name, value in region.env("cp").items()]
-        write_program(tmp_path / host / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
+        write_program(
+            tmp_path / host / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n'
+        )
         node = region.nodes[NODES[host][0]]
         Stub(tmp_path / host / "docker", {"exec db_g? redis-cli *": redis_cli(node.port, *CLUSTER_LOGIN)})
     world.arm()
@@ -90,7 +95,9 @@ def test_without_the_standby_the_witness_is_not_restarted(stage, world):
     assert stage.run("rotate_secrets", rotation_selected_kinds=["redis"], **LAYOUT).code == 0
     world.east.kill_nodes()
     run = stage.run("rotate_secrets", rotation_selected_kinds=["redis"], **LAYOUT)
-    assert run.code != 0 and not called(run, "rotation/advance") and "holdfast region auto off" in run.output, run.output
+    assert run.code != 0 and not called(run, "rotation/advance") and "holdfast region auto off" in run.output, (
+        run.output
+    )
     assert stage.run("rotate_secrets", rotation_selected_kinds=["tokens"], **LAYOUT).code == 0
 
 
@@ -103,6 +110,9 @@ def test_a_departing_zone_is_drained_only_if_another_edge_serves(stage, world):
 
     apps = [world.west.run("serve", mode) for mode in ("cp", "ap")]
     wait_for("both serve", lambda: all(app.ready() for app in apps))
-    edge = {"upkeep_urls": f"{{{{ {[f'http://127.0.0.1:{app.port}' for app in apps]} if upkeep_nodes else [] }}}}", "upkeep_zone": "shared"}
+    edge = {
+        "upkeep_urls": f"{{{{ {[f'http://127.0.0.1:{app.port}' for app in apps]} if upkeep_nodes else [] }}}}",
+        "upkeep_zone": "shared",
+    }
     run = stage.run("change_zones", confirm="west", membership_change=change, **LAYOUT | edge)
     assert run.code == 0, run.output

@@ -41,17 +41,25 @@ def test_after_a_total_power_loss_a_region_opens_with_accept_unfenced(regions, s
         node.start()
     given = {"to": "west", "confirm": "west", "ansible_port": f"{{{{ 1 if inventory_hostname == 'b1' else {ssh} }}}}"}
     refused = stage.run("open_region", without=("accept_unfenced",), **given)
-    assert refused.code == 2 and "db_g1, db_g2, db_g3 in east cannot be reached from west" in refused.output, refused.output
+    assert refused.code == 2 and "db_g1, db_g2, db_g3 in east cannot be reached from west" in refused.output, (
+        refused.output
+    )
     assert "-e accept_unfenced=east" in refused.output and "Nothing was changed." in refused.output, refused.output
     assert {west.guard(node)["region_epoch"] for node in NAMES} == {"1"}
 
     app = west.run("serve", "cp")
-    dry_run = stage.run("open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh)
-    assert dry_run.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in dry_run.output, dry_run.output
+    dry_run = stage.run(
+        "open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh
+    )
+    assert dry_run.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in dry_run.output, (
+        dry_run.output
+    )
     assert app.write("k", "v").code == "fenced"
     done = stage.run("open_region", accept_unfenced="east", **given)
     assert done.code == 0 and "confirm that west" in done.output, done.output
-    assert "Activate west at region epoch 11" in done.output and "run dr_follow -i INVENTORY -e to=east" in done.output, done.output
+    assert (
+        "Activate west at region epoch 11" in done.output and "run dr_follow -i INVENTORY -e to=east" in done.output
+    ), done.output
     wait_for("it serves", lambda: app.write("k", "v").status == 200)
     assert done.records[0]["facts"]["opening"]["why"] == "unconfirmed", json.dumps(done.records[0])
 
@@ -69,8 +77,12 @@ def test_an_active_region_behind_a_partition_is_not_fenced(regions, stage, ssh):
     assert regions.east.region("fence", "--epoch", "40", "--reason", "west shall serve after all")[0] == 0
     done = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
     assert done.code == 0, done.output
-    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "west must skip past east's unknown epoch"
+    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, (
+        "west must skip past east's unknown epoch"
+    )
     assert regions.west.states() == ["member"] * 3 and regions.east.guard("db_g1")["region_epoch"] == "50"
     regions.cut_regions(False)
-    assert plan.region_serves(regions.west.region("status")[1], "east") == [], "the preflight of dr_follow.yml must pass"
+    assert plan.region_serves(regions.west.region("status")[1], "east") == [], (
+        "the preflight of dr_follow.yml must pass"
+    )
     assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "listing east's unreplicated writes must work"

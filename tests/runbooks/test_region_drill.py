@@ -1,4 +1,6 @@
-"""What a region drill does and undoes, for each fault and each way of stopping. The real runbook and engine, on the stage.
+"""What a region drill does and undoes, for each fault and each way of stopping.
+
+The real runbook and engine, on the stage.
 
 molecule/tests/proofs/test_aborted_drills.py shows on the lab what a client and a pager see.
 """
@@ -20,7 +22,9 @@ long = pytest.mark.long
 
 
 def each_fault(in_the_gate=""):
-    return pytest.mark.parametrize("fault", [pytest.param(fault, marks=[] if fault == in_the_gate else long) for fault in FAULT_ENDS])
+    return pytest.mark.parametrize(
+        "fault", [pytest.param(fault, marks=[] if fault == in_the_gate else long) for fault in FAULT_ENDS]
+    )
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +42,13 @@ def stage(tmp_path_factory):
 def drill(stage, ssh):
     def run(fault, *options, **more):
         (stage.place / "freed").write_text("")
-        given = {"drill": True, "fault": fault, "drills_allowed": True, "drill_power_off_command": "true", "ansible_port": ssh}
+        given = {
+            "drill": True,
+            "fault": fault,
+            "drills_allowed": True,
+            "drill_power_off_command": "true",
+            "ansible_port": ssh,
+        }
         done = stage.run("dr_failover", *options, **given | more)
         done.steps = [entry for _, entry, _ in done.called]
         done.unlocked = '"free"' in (stage.place / "freed").read_text()
@@ -86,7 +96,9 @@ def test_a_refused_drill_neither_silences_nor_breaks_anything(drill, fault, obst
 @long
 def test_a_standby_that_loses_a_host_during_the_checks_is_not_drilled(drill):
     done = drill("partition", to="east", confirm="east", lost_at=["region/can_serve", "b1"])
-    assert (done.code, done.records[0]["fault"], done.undone) == (2, None, []) and "drill/standby" in done.steps, done.output
+    assert (done.code, done.records[0]["fault"], done.undone) == (2, None, []) and "drill/standby" in done.steps, (
+        done.output
+    )
 
 
 @each_fault()
@@ -98,16 +110,21 @@ def test_a_failure_before_fencing_ends_the_fault(drill, fault):
 @each_fault()
 def test_a_failure_after_fencing_ends_the_fault_before_unfencing_despite_accept_unfenced(drill, fault):
     done = drill(fault, broken="app/stop", accept_unfenced="east")
-    assert (done.code, done.undone, done.unlocked) == (2, [*FAULT_ENDS[fault], "region/reopen", *CHECKED], True), done.output
+    assert (done.code, done.undone, done.unlocked) == (2, [*FAULT_ENDS[fault], "region/reopen", *CHECKED], True), (
+        done.output
+    )
 
 
 @each_fault(in_the_gate="link")
 @pytest.mark.parametrize(
-    ("sent", "code"), [pytest.param(signal.SIGINT, 99, marks=long), pytest.param(signal.SIGTERM, -15, marks=long), (signal.SIGHUP, -1)]
+    ("sent", "code"),
+    [pytest.param(signal.SIGINT, 99, marks=long), pytest.param(signal.SIGTERM, -15, marks=long), (signal.SIGHUP, -1)],
 )
 def test_an_interrupted_drill_rolls_back_despite_another_ctrl_c(drill, fault, sent, code):
     done = drill(fault, signals={"edge/fence": sent, "region/reopen": signal.SIGINT})
-    assert (done.code, done.undone, done.unlocked) == (code, [*FAULT_ENDS[fault], "region/reopen", *CHECKED], True), done.output
+    assert (done.code, done.undone, done.unlocked) == (code, [*FAULT_ENDS[fault], "region/reopen", *CHECKED], True), (
+        done.output
+    )
     assert done.records[0]["verdict"] == "interrupted"
 
 
@@ -120,7 +137,10 @@ def test_ctrl_c_in_the_first_task_of_the_switch_ends_only_the_silence(drill, fau
 @long
 def test_a_failed_rollback_ends_the_silence_and_is_tried_again(drill):
     done = drill("link", signals={"edge/fence": signal.SIGINT}, broken="firewall/rejoin")
-    assert done.undone == ["firewall/rejoin", "monitoring/expire", "firewall/rejoin"] and "put_back.yml" in done.records[0]["stopped"]
+    assert (
+        done.undone == ["firewall/rejoin", "monitoring/expire", "firewall/rejoin"]
+        and "put_back.yml" in done.records[0]["stopped"]
+    )
 
 
 @long
@@ -139,16 +159,33 @@ def test_hosts_are_powered_on_only_after_an_interrupted_power_off_has_ended(tmp_
     write_program(tmp_path / "on", f"#!/bin/sh\necho on >> {tmp_path}/log\n")
     commands = {"drill_power_off_command": f"{tmp_path}/off", "drill_power_on_command": f"{tmp_path}/on"}
     done = stage.run("dr_failover", drill=True, fault="power", drills_allowed=True, ansible_port=ssh, **commands)
-    assert (done.code, done.undone, (tmp_path / "log").read_text().split()) == (99, CHECKED, ["off", "on", "on"]), done.output
+    assert (done.code, done.undone, (tmp_path / "log").read_text().split()) == (99, CHECKED, ["off", "on", "on"]), (
+        done.output
+    )
 
 
 def test_an_automatic_drill_only_watches(drill):
     done = drill("power", **ARMED | {"by": "itself"})
     assert done.code == 0, done.output
-    after_fault = [step for step in done.steps[done.steps.index("drill/credentials") :] if not step.startswith(("lock/", "monitoring/"))]
-    assert after_fault == ["drill/credentials", "region/can_serve", "region/claimed", "region/taken_over", "drill/client", "drill/finish"]
+    after_fault = [
+        step
+        for step in done.steps[done.steps.index("drill/credentials") :]
+        if not step.startswith(("lock/", "monitoring/"))
+    ]
+    assert after_fault == [
+        "drill/credentials",
+        "region/can_serve",
+        "region/claimed",
+        "region/taken_over",
+        "drill/client",
+        "drill/finish",
+    ]
     [record] = done.records
-    assert (record["runbook"], record["drill"], [phase["number"] for phase in record["phases"]]) == ("dr_failover", True, [1, 2, 5, 6, 8])
+    assert (record["runbook"], record["drill"], [phase["number"] for phase in record["phases"]]) == (
+        "dr_failover",
+        True,
+        [1, 2, 5, 6, 8],
+    )
 
 
 @long
@@ -158,7 +195,10 @@ def test_an_automatic_drill_is_rolled_back_until_the_claim_and_never_fails_over_
     dry = drill("power", "--check", **ARMED)
     assert dry.code == 0 and not {"drill/probe", "region/claimed", "region/fence"} & set(dry.steps), dry.output
     unclaimed = drill("power", **ARMED, broken="region/claimed")
-    assert (unclaimed.steps[-1], unclaimed.undone) == ("region/claimed", ["drill/power_on", *CHECKED, "region/still_standby"])
+    assert (unclaimed.steps[-1], unclaimed.undone) == (
+        "region/claimed",
+        ["drill/power_on", *CHECKED, "region/still_standby"],
+    )
     claimed = drill("power", **ARMED, broken="region/taken_over")
     assert (claimed.steps[-1], claimed.undone) == ("region/taken_over", ["monitoring/expire"]), claimed.output
     assert (claimed.code, claimed.records[0]["failed_phase"]) == (2, "phase 5 Switch")

@@ -1,4 +1,6 @@
-"""Every command that alerts, their pages and `holdfast health` suggest passes its runbook's own argument check, as printed."""
+"""Every command that alerts, their pages and `holdfast health` suggest passes its runbook's own argument check, as
+printed.
+"""
 
 import json
 import os
@@ -25,8 +27,8 @@ from tests.support.service.statuses import AWAY, NAMES, copy, primary
 from tests.support.typed_commands import code, problem
 
 HOST = "a1.east.example.net"
-#: Sample values for the placeholders allowed in the docs. Alerts and `holdfast health` may use only the one in DECISION, which stands for a
-#: region that the operator must choose.
+#: Sample values for the placeholders allowed in the docs. Alerts and `holdfast health` may use only the one in
+#: DECISION, which stands for a region that the operator must choose.
 PLACEHOLDERS = {"<region>": "west", "<host>": HOST, "<zone>": "a"}
 DECISION = {"<that region>": "west"}
 #: Scenario -> region -> (hosts are up, region is active).
@@ -64,7 +66,10 @@ def deployment(inventory) -> Deployment:
 
 @pytest.fixture(scope="module")
 def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
-    """Rendered annotations by (scenario, alert, `certificate` label). Every alert is forced to fire; the recording rules are real."""
+    """Rendered annotations by (scenario, alert, `certificate` label).
+
+    Every alert is forced to fire; the recording rules are real.
+    """
     rules = yaml.safe_load((inventory.parent / "rules.yml").read_text())
     alerts = [rule for group in rules["groups"] for rule in group["rules"] if "alert" in rule]
     for alert in alerts:
@@ -86,10 +91,14 @@ def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
     shown = run_tool("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
     rendered = {}
     for pair in re.findall(r"Labels:(.*)\n\s*Annotations:(.*)", shown):
-        labels, texts = ({name: json.loads(value) for name, value in re.findall(rf"(\w+)=({QUOTED})", part)} for part in pair)
+        labels, texts = (
+            {name: json.loads(value) for name, value in re.findall(rf"(\w+)=({QUOTED})", part)} for part in pair
+        )
         rendered[labels["state"], labels["alertname"], labels.get("certificate", "")] = texts
     assert len(rendered) == len(STATES) * len(alerts) * 2, shown
-    assert not [text for texts in rendered.values() for text in texts.values() if re.search(r"<error|<no value>|\{\{", text)]
+    assert not [
+        text for texts in rendered.values() for text in texts.values() if re.search(r"<error|<no value>|\{\{", text)
+    ]
     return rendered
 
 
@@ -100,7 +109,10 @@ def from_health() -> set[str]:
     def states(region: str, other: str) -> list[dict[str, Status]]:
         serving, replicas = {n: primary(n, region) for n in NAMES}, {n: copy(n, other) for n in NAMES}
         return [
-            *(serving | {"a": status} for status in (serving["a"], AWAY, Status(True), Status(False, "auth"), replicas["a"])),
+            *(
+                serving | {"a": status}
+                for status in (serving["a"], AWAY, Status(True), Status(False, "auth"), replicas["a"])
+            ),
             serving | {"a": primary("a", region, confirmed=False)},
             {n: primary(n, region, 2, PROMOTED) for n in NAMES},
             {n: primary(n, region, 2, **closed) for n in NAMES},
@@ -110,7 +122,12 @@ def from_health() -> set[str]:
         ]
 
     addresses = dict.fromkeys(NAMES, "127.0.0.1")
-    causes = [({}, {}), ({"a": "its certificate is refused"}, {}), ({}, {"a": "Bad file format"}), ({}, {"a": "AOF write error"})]
+    causes = [
+        ({}, {}),
+        ({"a": "its certificate is refused"}, {}),
+        ({}, {"a": "Bad file format"}),
+        ({}, {"a": "AOF write error"}),
+    ]
     sides = [
         (RegionView("west", west, addresses, *cause), RegionView("east", east, addresses))
         for west in states("west", "east")
@@ -119,16 +136,24 @@ def from_health() -> set[str]:
     ]
     findings = [finding for pair in sides for finding in diagnose(*pair)[1]]
     return {
-        finding.next.replace("node=a", "node=db_g1") for finding in [*findings, *host.differing_versions({"1": ["a"], "2": ["b"]}, "here")]
+        finding.next.replace("node=a", "node=db_g1")
+        for finding in [*findings, *host.differing_versions({"1": ["a"], "2": ["b"]}, "here")]
     }
 
 
 def from_pages(deployment: Deployment) -> set[str]:
-    """Return the commands on the on-call and alert pages. A runbook mentioned without arguments does not count as a command."""
+    """Return the commands on the on-call and alert pages.
+
+    A runbook mentioned without arguments does not count as a command.
+    """
     pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
     text = "\n".join(page.read_text() for page in pages)
     for pattern, folder in ((r"run (\w+)", "runbooks"), (r"(?!upkeep)(\w+)", "playbooks")):
-        text = re.sub(rf"holdfast-deploy {pattern} -i (?:INVENTORY|prod)", rf"ansible-playbook {folder}/\1.yml -i inventories/<env>", text)
+        text = re.sub(
+            rf"holdfast-deploy {pattern} -i (?:INVENTORY|prod)",
+            rf"ansible-playbook {folder}/\1.yml -i inventories/<env>",
+            text,
+        )
     commands = {command for command in code(text) if re.search(r"books/\w+\.yml +-", command)}
     assert len(commands) > 15
     return {filled(deployment.complete(command), PLACEHOLDERS) for command in commands}
@@ -149,7 +174,9 @@ def rejection(command: str, place: Path) -> str:
     if name != "ansible-playbook" or re.search("[<>]", command):
         return "it cannot be pasted"
     first = yaml.safe_load((ROOT / runbook).read_text())[0]
-    [check] = [task for task in first["tasks"] if task.get("ansible.builtin.import_role", {}).get("tasks_from") == "arguments"]
+    [check] = [
+        task for task in first["tasks"] if task.get("ansible.builtin.import_role", {}).get("tasks_from") == "arguments"
+    ]
     if not (place / "runbooks").exists():
         (place / "runbooks").mkdir()
         (place / "runbooks/group_vars").symlink_to(ROOT / "runbooks/group_vars")
@@ -162,7 +189,9 @@ def test_every_suggested_command_is_accepted(annotations, deployment, inventory,
     health = {filled(deployment.complete(advice), DECISION) for advice in from_health()}
     source = (ROOT / "app/src/holdfast/health/diagnosis.py").read_text()
     named = {path.stem for path in ROOT.glob("runbooks/*.yml") if re.search(rf'["/]{path.stem}[".]', source)}
-    assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), "from_health() must cover every runbook in diagnosis.py"
+    assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), (
+        "from_health() must cover every runbook in diagnosis.py"
+    )
 
     advice = health | {texts["first"] for texts in annotations.values()}
     commands = {command for text in advice for command in commands_in(text)} | from_pages(deployment)
@@ -172,7 +201,9 @@ def test_every_suggested_command_is_accepted(annotations, deployment, inventory,
     assert [words for words in plays if words[2:4] != ["-i", str(inventory)]] == []
 
     # The check treats both regions alike, so one of two commands that differ only in the region is enough.
-    distinct = {re.sub("to=(east|west)", "", command): command for command in sorted(commands) if "runbooks/" in command}
+    distinct = {
+        re.sub("to=(east|west)", "", command): command for command in sorted(commands) if "runbooks/" in command
+    }
     assert {command: reason for command in distinct.values() if (reason := rejection(command, tmp_path))} == {}
 
 
@@ -184,7 +215,9 @@ def test_control_a_command_with_a_missing_argument_is_rejected(deployment, tmp_p
 
 
 def test_runbook_urls_are_absolute(annotations):
-    assert {texts["runbook_url"].partition("#")[0] for texts in annotations.values()} == {"https://m1:9090/consoles/alerts.html"}
+    assert {texts["runbook_url"].partition("#")[0] for texts in annotations.values()} == {
+        "https://m1:9090/consoles/alerts.html"
+    }
 
 
 def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations):
@@ -192,8 +225,12 @@ def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations
     assert [state for state, texts in unseen.items() if "dr_failover" in str(texts)] == ["active lost"]
     assert " -e to=west " in unseen["active lost"]["first"]
     assert [state for state, texts in unseen.items() if "dr_follow" in texts["summary"]] == ["other serves"]
-    assert [state for state, texts in unseen.items() if texts["notice"] != unseen["active lost"]["notice"]] == ["other serves"]
-    assert all(" -e to=east " in annotations["other serves", alert, ""]["first"] for alert in ("NoStandby", "DrillOverdue"))
+    assert [state for state, texts in unseen.items() if texts["notice"] != unseen["active lost"]["notice"]] == [
+        "other serves"
+    ]
+    assert all(
+        " -e to=east " in annotations["other serves", alert, ""]["first"] for alert in ("NoStandby", "DrillOverdue")
+    )
 
 
 @pytest.mark.parametrize("alert", ["CertificateEnds", "CertificateEndsThisWeek"])
@@ -206,7 +243,21 @@ def test_expiry_alerts_do_not_suggest_rotation_for_an_operator_supplied_certific
 def test_an_installed_package_suggests_holdfast_deploy(tmp_path):
     """An installed package has no pyproject.toml beside its ansible.cfg."""
     (tmp_path / "ansible.cfg").touch()
-    show = ["zones[0]", "-i", "inventories/production", "--playbook-dir", "playbooks", "-m", "debug", "-a", "var=playbook_command"]
+    show = [
+        "zones[0]",
+        "-i",
+        "inventories/production",
+        "--playbook-dir",
+        "playbooks",
+        "-m",
+        "debug",
+        "-a",
+        "var=playbook_command",
+    ]
     env = os.environ | {"ANSIBLE_CONFIG": str(tmp_path / "ansible.cfg")}
-    done = subprocess.run([ROOT / ".venv/bin/ansible", *show], cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    assert f'"holdfast-deploy <playbook> -i {shlex.quote(str(ROOT / "inventories/production"))}"' in done.stdout, done.stdout + done.stderr
+    done = subprocess.run(
+        [ROOT / ".venv/bin/ansible", *show], cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
+    assert f'"holdfast-deploy <playbook> -i {shlex.quote(str(ROOT / "inventories/production"))}"' in done.stdout, (
+        done.stdout + done.stderr
+    )

@@ -1,4 +1,6 @@
-"""Every command in the docs is valid: `holdfast` accepts its arguments, and each playbook exists and knows its variables."""
+"""Every command in the docs is valid: `holdfast` accepts its arguments, and each playbook exists and knows its
+variables.
+"""
 
 import pytest
 from holdfast_cli.dev.lint import project_files
@@ -11,7 +13,8 @@ PAGES = [file for file in project_files(ROOT) if file.suffix == ".md" and file.n
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 def test_every_documented_command_is_valid(page):
-    commands = [command for command in code(page.read_text()) if "post_notice" not in command]  # an example, which test_engine.py runs
+    # an example, which test_engine.py runs
+    commands = [command for command in code(page.read_text()) if "post_notice" not in command]
     assert {command: reason for command in commands if (reason := problem(command))} == {}
 
 

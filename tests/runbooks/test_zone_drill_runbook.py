@@ -1,4 +1,7 @@
-"""runbooks/zone_drill.yml with its real roles and an inventory from `init`. Each zone is a node, app instances and HAProxy on loopback."""
+"""runbooks/zone_drill.yml with its real roles and an inventory from `init`.
+
+Each zone is a node, app instances and HAProxy on loopback.
+"""
 
 import json
 import os
@@ -40,12 +43,23 @@ class Sites:
         settings = [f"{name}={value}" for name, value in cluster.env("cp").items()]
         write_program(place / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
         for n in NUMBERS:
-            config = ["global", "maxconn 500", "defaults", "timeout connect 5s", "timeout client 60s", "timeout server 60s"]
+            config = [
+                "global",
+                "maxconn 500",
+                "defaults",
+                "timeout connect 5s",
+                "timeout client 60s",
+                "timeout server 60s",
+            ]
             cluster.run("replicate", "ap", f"db_g{n}", DATA_FORMAT="2")
             for mode, port in ports.items():
                 app = cluster.run("serve", mode, f"db_g{n}", DATA_FORMAT="2", ZONE=str(n), NETWORK_TIMEOUT_SEC="2")
                 wait_for("ready", app.ready)
-                config += [f"listen {mode}", f"bind 127.0.0.{n}:{port} ssl crt edge.pem", f"server app 127.0.0.1:{app.port}"]
+                config += [
+                    f"listen {mode}",
+                    f"bind 127.0.0.{n}:{port} ssl crt edge.pem",
+                    f"server app 127.0.0.1:{app.port}",
+                ]
             (place / f"h{n}.cfg").write_text("\n".join([*config, ""]))
             (place / f"h{n}.node").write_text(str(cluster.nodes[f"db_g{n}"].process.pid))
         hosts = [f"h{n},192.0.2.{n},lab,{n}" for n in NUMBERS]
@@ -74,9 +88,18 @@ class Sites:
             subprocess.run([self.place / "power", state, f"h{n}"], env={"PATH": PATH})
 
     def drill(self, *options, **more):
-        """Return (exit code, output, latest record). Asserts that the run left every zone as it found it, and unlocked."""
+        """Return (exit code, output, latest record).
+
+        Asserts that the run left every zone as it found it, and unlocked.
+        """
         up = sorted(self.place.glob("h*.pid"))
-        given = {"drill_zone": 1, "confirm": 1, "fault": "power", "drill_outage_seconds": 15, "reason": "on loopback"} | more
+        given = {
+            "drill_zone": 1,
+            "confirm": 1,
+            "fault": "power",
+            "drill_outage_seconds": 15,
+            "reason": "on loopback",
+        } | more
         command = [ROOT / "runbooks/zone_drill.yml", "-i", self.place / "prod", "-e", json.dumps(given), *options]
         done = playbook(*command, PATH=f"{self.place}:{PATH}", ANSIBLE_STRATEGY="mitogen_linear")
         output = (done.stdout + done.stderr)[-4000:]
@@ -105,12 +128,19 @@ def test_a_drill_passes_and_publishes_its_metrics(sites):
     code, output, record = sites.drill()
     assert (code, record["verdict"]) == (0, "passed"), output
     assert (record["drill"], record["fault"]["zone"], record["facts"]["has_standby"]) == (True, "1", False)
-    assert 'last_success_timestamp_seconds{runbook="zone_drill"}' in (sites.place / "metrics/holdfast_drills.prom").read_text()
+    assert (
+        'last_success_timestamp_seconds{runbook="zone_drill"}'
+        in (sites.place / "metrics/holdfast_drills.prom").read_text()
+    )
 
 
 def test_a_failed_drill_brings_the_zone_back(sites):
     code, output, record = sites.drill(evidence_targets={"rto_seconds": 0.001, "rpo_seconds": 300})
-    assert (code, record["verdict"], record["failed_phase"]) == (2, "failed", "phase 6 Verify") and "INCOMPLETE" not in output, output
+    assert (code, record["verdict"], record["failed_phase"]) == (
+        2,
+        "failed",
+        "phase 6 Verify",
+    ) and "INCOMPLETE" not in output, output
 
 
 def test_the_drill_is_refused_while_another_zone_is_down(sites):
@@ -119,4 +149,6 @@ def test_the_drill_is_refused_while_another_zone_is_down(sites):
         code, output, record = sites.drill()
     finally:
         sites.power("on", 3)
-    assert (code, record["failed_phase"], record["fault"]) == (2, "phase 2 Preflight", None) and "db_g3" in output, output
+    assert (code, record["failed_phase"], record["fault"]) == (2, "phase 2 Preflight", None) and "db_g3" in output, (
+        output
+    )

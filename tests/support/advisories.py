@@ -13,11 +13,18 @@ def install_scanner(place: Path) -> str:
 
 
 def write_database(place: Path, fixed_in: dict[str, str | None]) -> str:
-    """Write an offline OSV database in which each package has the advisory TEST-<package>, with the alias CVE-<package>."""
+    """Write an offline OSV database in which each package has the advisory TEST-<package>, with the alias
+    CVE-<package>.
+    """
     (place / "osv-scanner/PyPI").mkdir(parents=True, exist_ok=True)
     with zipfile.ZipFile(place / "osv-scanner/PyPI/all.zip", "w") as archive:
         for name, fixed in fixed_in.items():
             events = [{"introduced": "0"}, *([{"fixed": fixed}] if fixed else [])]
-            affected = {"package": {"ecosystem": "PyPI", "name": name}, "ranges": [{"type": "ECOSYSTEM", "events": events}]}
-            archive.writestr(f"{name}.json", json.dumps({"id": f"TEST-{name}", "aliases": [f"CVE-{name}"], "affected": [affected]}))
+            affected = {
+                "package": {"ecosystem": "PyPI", "name": name},
+                "ranges": [{"type": "ECOSYSTEM", "events": events}],
+            }
+            archive.writestr(
+                f"{name}.json", json.dumps({"id": f"TEST-{name}", "aliases": [f"CVE-{name}"], "affected": [affected]})
+            )
     return str(place)

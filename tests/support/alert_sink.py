@@ -29,15 +29,22 @@ class Smtp(socketserver.StreamRequestHandler):
         for line in self.rfile:
             if line.startswith(b"DATA"):
                 self.wfile.write(b"354 go on\r\n")
-                mail = email.message_from_bytes(b"".join(iter(self.rfile.readline, b".\r\n")), policy=email.policy.default)
-                self.server.received.append(("mail", {"subject": str(mail["Subject"]), "html": mail.get_body().get_content()}))
+                mail = email.message_from_bytes(
+                    b"".join(iter(self.rfile.readline, b".\r\n")), policy=email.policy.default
+                )
+                self.server.received.append(
+                    ("mail", {"subject": str(mail["Subject"]), "html": mail.get_body().get_content()})
+                )
             self.wfile.write(b"221 bye\r\n" if line.startswith(b"QUIT") else b"250 ok\r\n")
 
 
 class Sink:
     def __init__(self, address="127.0.0.1", port=0):
         self.received = []
-        self.servers = [ThreadingHTTPServer((address, port), Webhook), socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp)]
+        self.servers = [
+            ThreadingHTTPServer((address, port), Webhook),
+            socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp),
+        ]
         for server in self.servers:
             server.received, server.daemon_threads = self.received, True
             threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()

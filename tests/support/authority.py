@@ -16,7 +16,9 @@ def pem(thing: x509.Certificate | Key, passphrase: str = "") -> str:
     """Encode a certificate or key as PEM. A passphrase encrypts the key."""
     if isinstance(thing, x509.Certificate):
         return thing.public_bytes(serialization.Encoding.PEM).decode()
-    encryption = serialization.BestAvailableEncryption(passphrase.encode()) if passphrase else serialization.NoEncryption()
+    encryption = (
+        serialization.BestAvailableEncryption(passphrase.encode()) if passphrase else serialization.NoEncryption()
+    )
     return thing.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, encryption).decode()
 
 
@@ -38,7 +40,10 @@ class Authority:
         use: x509.ObjectIdentifier = ExtendedKeyUsageOID.SERVER_AUTH,
         in_common_name_only: bool = False,
     ) -> tuple[x509.Certificate, Key]:
-        """Return a server certificate for `names` and its key. It is valid from `begins` until `days`, both in days from now."""
+        """Return a server certificate for `names` and its key.
+
+        It is valid from `begins` until `days`, both in days from now.
+        """
         key = key or ec.generate_private_key(ec.SECP256R1())
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, names[0])])
         return _sign(subject, key, self, days, names=[] if in_common_name_only else names, begins=begins, use=use), key
@@ -96,9 +101,14 @@ def _sign(
 
 
 class Given:
-    """Writes the files of a valid operator-supplied edge certificate. `variables` holds their paths as Ansible variables."""
+    """Writes the files of a valid operator-supplied edge certificate.
 
-    def __init__(self, place: Path, name: str, days: float = 90, root: Authority | None = None, key: Key | None = None) -> None:
+    `variables` holds their paths as Ansible variables.
+    """
+
+    def __init__(
+        self, place: Path, name: str, days: float = 90, root: Authority | None = None, key: Key | None = None
+    ) -> None:
         self.root = root or Authority("Test root")
         self.intermediate = Authority("Test intermediate", under=self.root)
         self.certificate, self.key = self.intermediate.issue([name, f"www.{name}"], days, key)

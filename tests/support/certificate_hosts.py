@@ -1,6 +1,9 @@
-"""Simulated hosts for testing roles pki and acme. Each has its own root directory, loopback address and adjustable clock.
+"""Simulated hosts for testing roles pki and acme.
 
-The roles and their programs are the real ones with other paths. There is no systemd or Docker, so tests start the daemons themselves.
+Each has its own root directory, loopback address and adjustable clock.
+
+The roles and their programs are the real ones with other paths. There is no systemd or Docker, so tests start the
+daemons themselves.
 """
 
 import contextlib
@@ -27,7 +30,10 @@ from tests.support.waiting import wait_for
 DAY = 86400
 PASSPHRASE = "a passphrase for one test"
 HOST_PATH = r"/(?:etc/(?:holdfast|systemd|docker|restic-rest-server)|var/lib|usr/local/lib)\b"
-SHIFTED_CLOCK = "import time\ntime.time = lambda real=time.time: real() + float(open(__file__.split('/usr/')[0] + '/clock').read())\n"
+SHIFTED_CLOCK = (
+    "import time\ntime.time = lambda real=time.time: "
+    "real() + float(open(__file__.split('/usr/')[0] + '/clock').read())\n"
+)
 OWN_ADDRESS = '((__import__("os").environ["ADDRESS"], '
 
 
@@ -50,7 +56,9 @@ def relocated(source: Path) -> str:
         return re.sub(f"(?={HOST_PATH})", "{{ root }}", text)
     if source.parent.name == "tasks":
         return re.sub(
-            f"(?={HOST_PATH})", "{{ root }}", json.dumps(json.loads(json.dumps(yaml.safe_load(text)), object_hook=stub_system_task))
+            f"(?={HOST_PATH})",
+            "{{ root }}",
+            json.dumps(json.loads(json.dumps(yaml.safe_load(text)), object_hook=stub_system_task)),
         )
     return text
 
@@ -83,7 +91,9 @@ class Host:
         (self.root / "clock").write_text(str(days * DAY))
 
     def run(self, program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([self.root / "usr/local/lib/holdfast" / program, *arguments], env=self.env, capture_output=True, text=True)
+        return subprocess.run(
+            [self.root / "usr/local/lib/holdfast" / program, *arguments], env=self.env, capture_output=True, text=True
+        )
 
     def renew(self) -> set[str]:
         """Run the renewal job once. Returns the problems that its metrics report."""
@@ -105,7 +115,9 @@ class Host:
         self.fleet.running.callback(process.wait)
         self.fleet.running.callback(process.terminate)
         (self.root / f"{name}.pid").write_text(str(process.pid))
-        wait_for("the daemon listens or exits", lambda: listens(port, address) or process.poll() is not None, logs=[log])
+        wait_for(
+            "the daemon listens or exits", lambda: listens(port, address) or process.poll() is not None, logs=[log]
+        )
         assert process.poll() is None, log.read_text()
         return process
 
@@ -121,11 +133,16 @@ class Host:
         variables = {"edge_replicas": 0, "inventory_hostname": self.name} | variables
         certificates = render("edge", "certificates.list", **variables)
         (directory / "certificates.list").write_text(certificates.replace("/etc/haproxy", str(directory)))
-        config, ports = on_loopback(haproxy_config(**variables).replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
-        config = config.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy limits socket paths to 97 characters
+        config, ports = on_loopback(
+            haproxy_config(**variables).replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port
+        )
+        # HAProxy limits socket paths to 97 characters
+        config = config.replace(f"{directory}/admin.sock", f"{self.root}/sock")
         (directory / "haproxy.cfg").write_text(config)
         # HAProxy reloads by executing argv[0], so argv[0] must be the wrapper script.
-        wrapper = re.sub(r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text())
+        wrapper = re.sub(
+            r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text()
+        )
         write_program(self.root / "bin/haproxy", wrapper)
         self.start("edge", self.root / "bin/haproxy", "-W", "-db", "-f", directory / "haproxy.cfg", port=ports[5001])
         return ports[5001]
@@ -134,8 +151,13 @@ class Host:
         port, tls = free_port(), self.tls / "redis_node"
         (self.root / "etc/holdfast/redis/db_g1").mkdir(parents=True, exist_ok=True)
         client = (ROOT / "roles/redis_node/files/image/redis-cli").read_text().replace("/etc/redis/tls", str(tls))
-        write_program(self.root / "bin/redis-cli", client.replace("/usr/bin/redis-cli", f"/usr/bin/redis-cli -p {port}"))
-        settings = f"--port 0 --bind 127.0.0.1 --tls-port {port} --tls-replication yes --repl-diskless-sync-delay 0 --dir {self.root}"
+        write_program(
+            self.root / "bin/redis-cli", client.replace("/usr/bin/redis-cli", f"/usr/bin/redis-cli -p {port}")
+        )
+        settings = (
+            f"--port 0 --bind 127.0.0.1 --tls-port {port} --tls-replication yes --repl-diskless-sync-delay 0 --dir "
+            f"{self.root}"
+        )
         files = f"--tls-cert-file {tls}/tls.crt --tls-key-file {tls}/tls.key --tls-ca-cert-file {tls}/ca.pem"
         self.start("db_g1", "redis-server", *settings.split(), *files.split(), *options, port=port)
         return port
@@ -157,7 +179,12 @@ class Fleet:
 
     def play(self, *entries: str, limit: str = "all", check: bool = False, **variables: object) -> str:
         """Run role entry points such as `pki/main`, and return the output."""
-        for source in (path for role in ("_common", "pki", "acme") for path in (ROOT / "roles" / role).glob("*/*") if path.is_file()):
+        for source in (
+            path
+            for role in ("_common", "pki", "acme")
+            for path in (ROOT / "roles" / role).glob("*/*")
+            if path.is_file()
+        ):
             copy = self.place / source.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             if source.suffix != ".py":
@@ -176,10 +203,20 @@ class Fleet:
             "preflight_passed": True,
         }
         tasks = [
-            {"ansible.builtin.import_role": {"name": role, "tasks_from": entry}, "run_once": entry in ("ca", "ca_stage", "key")}
+            {
+                "ansible.builtin.import_role": {"name": role, "tasks_from": entry},
+                "run_once": entry in ("ca", "ca_stage", "key"),
+            }
             for role, entry in (name.split("/") for name in entries)
         ]
         hosts = {host.name: {"root": str(host.root)} for host in self.hosts}
         options = ["--limit", limit, *["--check"] * check]
-        done = run_play(self.place, {"tasks": tasks}, *options, hosts=hosts, variables=given | variables, ANSIBLE_STRATEGY="mitogen_linear")
+        done = run_play(
+            self.place,
+            {"tasks": tasks},
+            *options,
+            hosts=hosts,
+            variables=given | variables,
+            ANSIBLE_STRATEGY="mitogen_linear",
+        )
         return succeeded(done).stdout

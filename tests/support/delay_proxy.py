@@ -72,7 +72,9 @@ class Proxies:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     async def _listen(self, path: NetworkPath) -> None:
-        server = await asyncio.start_server(lambda r, w: self._client(path, r, w), path.address, path.port, backlog=1024)
+        server = await asyncio.start_server(
+            lambda r, w: self._client(path, r, w), path.address, path.port, backlog=1024
+        )
         path.port = server.sockets[0].getsockname()[1]
         self._servers.append(server)
 
@@ -89,7 +91,9 @@ class Proxies:
             self._tasks.discard(task)
             return
         try:
-            await asyncio.gather(self._carry(path, reader, far_writer), self._carry(path, far_reader, writer, from_server=True))
+            await asyncio.gather(
+                self._carry(path, reader, far_writer), self._carry(path, far_reader, writer, from_server=True)
+            )
         except (OSError, asyncio.CancelledError):
             pass  # one side is gone, or the test is over
         finally:

@@ -4,12 +4,18 @@ import os
 import subprocess
 from pathlib import Path
 
-IDENTITY = {f"GIT_{who}_{part}": value for who in ("AUTHOR", "COMMITTER") for part, value in (("NAME", "Anna"), ("EMAIL", "a@example.net"))}
+IDENTITY = {
+    f"GIT_{who}_{part}": value
+    for who in ("AUTHOR", "COMMITTER")
+    for part, value in (("NAME", "Anna"), ("EMAIL", "a@example.net"))
+}
 
 
 def git(directory: Path, *arguments: str | Path, **variables: str) -> str:
     env = os.environ | IDENTITY | {"GIT_CONFIG_GLOBAL": os.devnull} | variables
-    return subprocess.run(["git", "-C", directory, *arguments], env=env, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return subprocess.run(
+        ["git", "-C", directory, *arguments], env=env, stdout=subprocess.PIPE, text=True, check=True
+    ).stdout
 
 
 def commit(directory: Path, **variables: str) -> None:

@@ -33,7 +33,9 @@ def add_vault(inventory: Path) -> None:
     """Add an unencrypted vault with every secret that playbooks/secrets.yml generates."""
     [play] = yaml.safe_load((ROOT / "playbooks/secrets.yml").read_text())
     (inventory / "group_vars/all").mkdir(parents=True, exist_ok=True)
-    secrets = {name: f"a long secret for {name}" for name in play["vars"]["names"]} | dict.fromkeys(play["vars"]["names_previous"], "")
+    secrets = {name: f"a long secret for {name}" for name in play["vars"]["names"]} | dict.fromkeys(
+        play["vars"]["names_previous"], ""
+    )
     (inventory / "group_vars/all/vault.yml").write_text(yaml.safe_dump(secrets | {"vault_app_api_tokens": []}))
 
 
@@ -43,6 +45,8 @@ def resolve(inventory: Path, names: str, place: Path, **given: Any) -> dict[str,
     out.mkdir(parents=True)
     (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     (place / "show.yml").write_text(SHOW)
-    done = playbook(place / "show.yml", "-i", inventory, "-e", json.dumps(given | {"names": names.split(), "out": str(out)}))
+    done = playbook(
+        place / "show.yml", "-i", inventory, "-e", json.dumps(given | {"names": names.split(), "out": str(out)})
+    )
     assert done.returncode == 0, done.stdout + done.stderr
     return {path.name: json.loads(path.read_text()) for path in out.iterdir()}

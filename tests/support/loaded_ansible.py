@@ -1,8 +1,8 @@
 """Runs ansible-playbook through a fork server that has already imported Ansible, to save startup time.
 
-Each run has its own arguments, directory and environment. Ansible reads ansible.cfg and ANSIBLE_* at import, so there is a separate server
-process for each combination. All of them share the caches of packed modules and compiled templates. Tests that need signals or a terminal
-must start the real program.
+Each run has its own arguments, directory and environment. Ansible reads ansible.cfg and ANSIBLE_* at import, so there
+is a separate server process for each combination. All of them share the caches of packed modules and compiled
+templates. Tests that need signals or a terminal must start the real program.
 """
 
 import atexit
@@ -37,26 +37,48 @@ idle_servers: defaultdict[str, list["subprocess.Popen[str]"]] = defaultdict(list
 
 
 def playbook(
-    *arguments: str | Path, program: Path = ROOT / ".venv/bin/ansible-playbook", cwd: Path = ROOT, seconds: int = 300, **more: str
+    *arguments: str | Path,
+    program: Path = ROOT / ".venv/bin/ansible-playbook",
+    cwd: Path = ROOT,
+    seconds: int = 300,
+    **more: str,
 ) -> "subprocess.CompletedProcess[str]":
     """Run ansible-playbook, like `subprocess.run`. `more` adds environment variables; `program` becomes argv[0]."""
     env = {name: value for name, value in os.environ.items() if not name.startswith(FILTERED_PREFIXES)}
-    env |= {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_PIPELINING": "1", "ANSIBLE_PYTHON_INTERPRETER": python(), "ANSIBLE_STRATEGY": "linear"} | more
+    env |= {
+        "ANSIBLE_NOCOLOR": "1",
+        "ANSIBLE_PIPELINING": "1",
+        "ANSIBLE_PYTHON_INTERPRETER": python(),
+        "ANSIBLE_STRATEGY": "linear",
+    } | more
     command = [str(program), *map(str, arguments)]
-    settings = {name: value for name, value in env.items() if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"}
-    # If `cwd` has no ansible.cfg, use a fork server started in tests/, which has none either. All such runs can then share servers.
+    settings = {
+        name: value
+        for name, value in env.items()
+        if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"
+    }
+    # If `cwd` has no ansible.cfg, use a fork server started in tests/, which has none either. All such runs can then
+    # share servers.
     config_directory = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"
     free = idle_servers[json.dumps([str(config_directory), settings], sort_keys=True)]
     server = (
         free.pop()
         if free
-        else _load(config_directory, {name: value for name, value in env.items() if not name.startswith("ANSIBLE_")} | settings)
+        else _load(
+            config_directory, {name: value for name, value in env.items() if not name.startswith("ANSIBLE_")} | settings
+        )
     )
     with tempfile.TemporaryDirectory() as place:
         output = [Path(place, name) for name in ("stdout", "stderr")]
         for each in output:
             each.touch()
-        run = {"command": command, "cwd": str(cwd), "env": env, "output": [str(each) for each in output], "seconds": seconds}
+        run = {
+            "command": command,
+            "cwd": str(cwd),
+            "env": env,
+            "output": [str(each) for each in output],
+            "seconds": seconds,
+        }
         assert server.stdin and server.stdout
         server.stdin.write(json.dumps(run) + "\n")
         server.stdin.flush()

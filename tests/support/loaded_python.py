@@ -1,6 +1,9 @@
-"""A fork server that replaces `python` in tests. It preloads imports, which dominate the run time of Ansible's modules and commands.
+"""A fork server that replaces `python` in tests.
 
-The executable is a small client. It sends its arguments, directory, environment and standard streams to a server, which forks to run them.
+It preloads imports, which dominate the run time of Ansible's modules and commands.
+
+The executable is a small client. It sends its arguments, directory, environment and standard streams to a server, which
+forks to run them.
 """
 
 import atexit
@@ -95,7 +98,8 @@ class Started:
 
     def send_signal(self, number: int) -> None:
         if self.poll() is None:
-            with contextlib.suppress(ProcessLookupError):  # the process may have exited before the server reported its exit code
+            # the process may have exited before the server reported its exit code
+            with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pid, number)
 
     def terminate(self) -> None:
@@ -106,7 +110,9 @@ class Started:
 
 
 def ansible_vault(place: Path) -> str:
-    """Write a wrapper script into `place` that runs ansible-vault through a fork server, and return the script's path."""
+    """Write a wrapper script into `place` that runs ansible-vault through a fork server, and return the script's
+    path.
+    """
     program = place / "ansible-vault"
     _install("vault_client.py", program)
     (place / "vault-python").unlink(missing_ok=True)

@@ -55,7 +55,18 @@ def certificate(place: Path, name: str) -> ssl.SSLContext:
     shutil.copy(place / "ca.pem", own / "ca.pem")
     names = f"subjectAltName=DNS:{name.partition('.')[2]},DNS:localhost,IP:127.0.0.1"
     signed = ["-CA", "ca.pem", "-CAkey", "ca.key", "-addext", names, "-addext", "basicConstraints=critical,CA:FALSE"]
-    openssl(place, "req", *NEW_CERTIFICATE, *signed, "-subj", f"/CN={name}", "-keyout", f"{name}/tls.key", "-out", f"{name}/tls.crt")
+    openssl(
+        place,
+        "req",
+        *NEW_CERTIFICATE,
+        *signed,
+        "-subj",
+        f"/CN={name}",
+        "-keyout",
+        f"{name}/tls.key",
+        "-out",
+        f"{name}/tls.crt",
+    )
     client = ssl.create_default_context(cafile=str(place / "ca.pem"))
     client.load_cert_chain(own / "tls.crt", own / "tls.key")
     return client

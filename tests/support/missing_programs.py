@@ -2,7 +2,8 @@
 
 bin/test installs them all and sets HOLDFAST_REQUIRE_PROGRAMS=1, which makes a missing one a failure.
 
-A test that starts one of PROGRAMS itself needs to do nothing. If a script or a playbook starts it, call `require`, or add to INDIRECT.
+A test that starts one of PROGRAMS itself needs to do nothing. If a script or a playbook starts it, call `require`, or
+add to INDIRECT.
 """
 
 import os
@@ -20,8 +21,10 @@ REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
 UNPACKED = ROOT / ".venv/debian"
 #: A test is skipped only if the missing program is listed here. Any other, such as a misspelled name, fails the test.
 PROGRAMS = set(
-    "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps redis-check-aof redis-cli "
-    "redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare".split()
+    (
+        "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps "
+        "redis-check-aof redis-cli redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare"
+    ).split()
 )
 #: Test directory or file -> the programs that it starts indirectly, through a script or playbook.
 INDIRECT: dict[str, tuple[str | Path, ...]] = {

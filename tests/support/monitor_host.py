@@ -18,9 +18,18 @@ from tests.support.role_modules import load
 Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
 PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"
 ROLE = ROOT / "roles/monitoring"
-LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+LOCAL = {
+    "ansible_connection": "local",
+    "ansible_become": False,
+    "ansible_python_interpreter": "{{ ansible_playbook_python }}",
+}
 #: Variables that every entry point of role monitoring requires.
-REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
+REQUIRED = {
+    "monitoring_monitors": [],
+    "monitoring_hosts": [],
+    "monitoring_domain": "localhost",
+    "monitoring_password": "p" * 16,
+}
 SYSTEMCTL = Path(__file__).with_name("alertmanager_systemctl.sh")
 
 
@@ -32,7 +41,15 @@ def install(place: Path) -> str:
     require("unshare", PACKAGE)
     (place / "bin").mkdir()
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
-    mounted = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{PACKAGE}/usr/share"]
+    mounted = [
+        "unshare",
+        "--mount",
+        *user,
+        "sh",
+        "-c",
+        'mount --bind "$0" /usr/share && exec "$@"',
+        f"{PACKAGE}/usr/share",
+    ]
     for name in ("amtool", "prometheus-alertmanager"):
         write_program(place / "bin" / name, f'#!/bin/sh\nexec {shlex.join(mounted)} {PACKAGE}/usr/bin/{name} "$@"\n')
     write_program(place / "bin/systemctl", SYSTEMCTL.read_text())

@@ -41,9 +41,18 @@ def render_config(place: Path, **more: Any) -> Path:
         "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",
         "__monitoring_templates": {},
     } | more
-    tasks: list[dict[str, Any]] = [{"ansible.builtin.include_vars": str(ROLE / f"{part}/main.yml")} for part in ("vars",)]
-    tasks += [{"ansible.builtin.template": {"src": str(ROLE / f"templates/{name}.j2"), "dest": str(place / name)}} for name in TEMPLATES]
-    local = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+    tasks: list[dict[str, Any]] = [
+        {"ansible.builtin.include_vars": str(ROLE / f"{part}/main.yml")} for part in ("vars",)
+    ]
+    tasks += [
+        {"ansible.builtin.template": {"src": str(ROLE / f"templates/{name}.j2"), "dest": str(place / name)}}
+        for name in TEMPLATES
+    ]
+    local = {
+        "ansible_connection": "local",
+        "ansible_become": False,
+        "ansible_python_interpreter": "{{ ansible_playbook_python }}",
+    }
     defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
     (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     (place / "play.yml").write_text(yaml.safe_dump([{"hosts": "lab-ops1", "gather_facts": False, "tasks": tasks}]))

@@ -54,7 +54,9 @@ class Named:
     def start(self) -> None:
         program = str(ROOT / ".venv/bin/named")
         with (self.place / "log").open("w") as log:
-            self.process = subprocess.Popen([program, "-g", "-n", "1", "-c", str(self.place / "named.conf")], stderr=log)
+            self.process = subprocess.Popen(
+                [program, "-g", "-n", "1", "-c", str(self.place / "named.conf")], stderr=log
+            )
         wait_for("named answers", lambda: self.lookup("www.example", "A", tries=1), logs=[self.place / "log"])
 
     def __enter__(self) -> "Named":
@@ -87,7 +89,13 @@ class Named:
         return names | {"epoch": self.lookup("epoch.kv.example", "TXT")}
 
     def given(self, region="east", epoch=1, moves=True, **other):
-        given = {"server": "127.0.0.1", "port": self.port, "zone": "example", "domain": "kv.example", "key_name": "mover"}
+        given = {
+            "server": "127.0.0.1",
+            "port": self.port,
+            "zone": "example",
+            "domain": "kv.example",
+            "key_name": "mover",
+        }
         given |= {"key_algorithm": "hmac-sha256", "key_secret": MOVER, "ttl_seconds": 3, "addresses": ADDRESSES}
         return given | {"region": region, "epoch": epoch, "moves": moves, "known_region": "", "known_epoch": -1} | other
 

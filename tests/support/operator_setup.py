@@ -56,7 +56,10 @@ class FailingRunbook:
             "evidence_records_hosts": [],
             "served_networks": ["198.51.100.0/24"],
         } | variables
-        groups = {"zones": {"children": {"region_east": {"hosts": {"one": {"zone": "a"}}}}}, "operations": {"hosts": {"one": {}}}}
+        groups = {
+            "zones": {"children": {"region_east": {"hosts": {"one": {"zone": "a"}}}}},
+            "operations": {"hosts": {"one": {}}},
+        }
         (place / "hosts.yml").write_text(yaml.safe_dump({"all": {"vars": variables, "children": groups}}))
         (place / "group_vars/all").mkdir(parents=True)
         vault = VaultLib().encrypt("vault_word: sesame", VaultSecret(VAULT_PASSWORD.encode()), vault_id="prod")
@@ -65,7 +68,10 @@ class FailingRunbook:
         self.env |= {"PATH": f"{BIN}:{os.environ['PATH']}", "HOME": str(place)}
 
     def runner(self, options: str, prompts: dict[str, str]) -> list[str]:
-        """Return an ansible-runner command that runs the runbook as AWX would. `prompts` maps each expected prompt to its answer."""
+        """Return an ansible-runner command that runs the runbook as AWX would.
+
+        `prompts` maps each expected prompt to its answer.
+        """
         (private := self.place / "runner/env").mkdir(parents=True)
         (private / "passwords").write_text(json.dumps(prompts))
         (private / "extravars").write_text(REASON)
@@ -74,12 +80,19 @@ class FailingRunbook:
         return [f"{BIN}/ansible-runner", "run", str(private.parent), *where, f"--cmdline={options}"]
 
     def run(self, command: list[str]) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(command, cwd=self.root, env=self.env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run(
+            command, cwd=self.root, env=self.env, stdin=subprocess.DEVNULL, capture_output=True, text=True
+        )
 
     def assert_cleaned_up(self, done: subprocess.CompletedProcess[str]) -> None:
-        output = done.stdout + done.stderr + "".join(log.read_text() for log in self.place.glob("evidence/*/put_back.log"))
+        output = (
+            done.stdout + done.stderr + "".join(log.read_text() for log in self.place.glob("evidence/*/put_back.log"))
+        )
         assert done.returncode == 2 and (self.place / "lifted").exists(), output
         assert (self.place / "lifted").read_text() == "sesame 198.51.100.0/24"
         [record] = self.place.glob("evidence/*/record.json")
-        assert "lock_left_on" not in json.loads(record.read_text())["facts"] and not (self.place / "host/runbook.lock").exists(), output
+        assert (
+            "lock_left_on" not in json.loads(record.read_text())["facts"]
+            and not (self.place / "host/runbook.lock").exists()
+        ), output
         assert VAULT_PASSWORD not in output + record.read_text()

@@ -1,6 +1,7 @@
 """A sandbox host for role tasks: this machine's programs, with a private network, /etc and /run.
 
-The real machine is not changed. Daemons that apt would start on installation come from `.venv/debian`, where bin/test unpacks them.
+The real machine is not changed. Daemons that apt would start on installation come from `.venv/debian`, where bin/test
+unpacks them.
 """
 
 import json
@@ -17,22 +18,33 @@ from tests.support.missing_programs import UNPACKED, require, unavailable
 from tests.support.waiting import wait_for
 
 #: Ansible runs inside the sandbox, so it connects locally.
-HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
+HOST = {
+    "ansible_connection": "local",
+    "ansible_python_interpreter": "{{ ansible_playbook_python }}",
+    "ansible_become": False,
+}
 
 
 PATH = ":".join([*map(str, UNPACKED.glob("*/usr/*bin")), "/usr/local/sbin", os.environ["PATH"], "/usr/sbin", "/sbin"])
 
 
 class OwnHost:
-    """A sandbox with its own network and mount namespaces. Its /etc is the directory ``etc``, initially a copy of the real /etc."""
+    """A sandbox with its own network and mount namespaces.
+
+    Its /etc is the directory ``etc``, initially a copy of the real /etc.
+    """
 
     def __init__(self, place: Path) -> None:
         require("unshare", "ip", "ssh-keygen", UNPACKED / "openssh-server")
         self.place, self.etc = place, place / "etc"
         place.mkdir(exist_ok=True)
-        subprocess.run(["cp", "--recursive", "--no-dereference", "--preserve=mode", "/etc", self.etc], stderr=subprocess.DEVNULL)
+        subprocess.run(
+            ["cp", "--recursive", "--no-dereference", "--preserve=mode", "/etc", self.etc], stderr=subprocess.DEVNULL
+        )
         self.inside = ["unshare", "--net", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
-        setup = "mount --make-rprivate / && mount --bind $0 /etc && mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys"
+        setup = (
+            "mount --make-rprivate / && mount --bind $0 /etc && mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys"
+        )
         setup += " && ip link set lo up && echo made && exec sleep infinity"
         self.holder = subprocess.Popen([*self.inside, "sh", "-c", setup, self.etc], stdout=subprocess.PIPE, text=True)
         if not self.holder.stdout or self.holder.stdout.readline() != "made\n":
@@ -44,8 +56,13 @@ class OwnHost:
         self.holder.wait()
 
     def _prepare_sshd(self) -> None:
-        """Create the sshd user, host key and directories, as installing openssh-server would. Also create the login user `backup`."""
-        users = [line for line in (self.etc / "passwd").read_text().splitlines() if not line.startswith(("sshd:", "backup:"))]
+        """Create the sshd user, host key and directories, as installing openssh-server would.
+
+        Also create the login user `backup`.
+        """
+        users = [
+            line for line in (self.etc / "passwd").read_text().splitlines() if not line.startswith(("sshd:", "backup:"))
+        ]
         users += ["sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin", "backup:x:34:34:backup:/run:/bin/sh", ""]
         (self.etc / "passwd").write_text("\n".join(users))
         (self.etc / "ssh/sshd_config.d").mkdir(parents=True, exist_ok=True)
@@ -72,8 +89,12 @@ class OwnHost:
         return subprocess.CompletedProcess(process.args, process.returncode, stdout, stderr)
 
     def serve_ssh(self, *arguments: str | Path, known: Path) -> subprocess.Popen[str]:
-        """Start sshd on port 2222 and wait until it listens. The user `backup` can log in with the public key in ``known``."""
-        assert self.run("cp", known, "/run/known").returncode == 0  # copy the key to where the user `backup` can read it
+        """Start sshd on port 2222 and wait until it listens.
+
+        The user `backup` can log in with the public key in ``known``.
+        """
+        # copy the key to where the user `backup` can read it
+        assert self.run("cp", known, "/run/known").returncode == 0
         options = ["-oPort=2222", "-oPidFile=none", "-oStrictModes=no", "-oAuthorizedKeysFile=/run/known"]
         server = self.start(str(shutil.which("sshd", path=PATH)), "-D", "-e", *arguments, *options)
         listeners = ["ss", "-Hltn", "sport = :2222"]
@@ -81,13 +102,17 @@ class OwnHost:
         assert server.poll() is None, server.communicate()
         return server
 
-    def play(self, role: str, entry: str, *arguments: str, roles: Path = ROOT / "roles", **given: Any) -> subprocess.CompletedProcess[str]:
+    def play(
+        self, role: str, entry: str, *arguments: str, roles: Path = ROOT / "roles", **given: Any
+    ) -> subprocess.CompletedProcess[str]:
         """Run one task file of a role. Handlers are skipped, because the sandbox has no systemd."""
         tasks = [
             {"ansible.builtin.import_role": {"name": role, "tasks_from": entry, "rolespec_validate": False}},
             {"ansible.builtin.meta": "end_play"},
         ]
-        (self.place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "vars": given, "tasks": tasks}]))
+        (self.place / "play.yml").write_text(
+            yaml.safe_dump([{"hosts": "all", "gather_facts": False, "vars": given, "tasks": tasks}])
+        )
         (self.place / "hosts.json").write_text(json.dumps({"all": {"hosts": {"own": HOST}}}))
         env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
         env |= {"ANSIBLE_ROLES_PATH": str(roles), "ANSIBLE_NOCOLOR": "1", "PATH": PATH}

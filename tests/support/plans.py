@@ -37,7 +37,9 @@ def layout(**regions):
                 for number, host in enumerate(hosts, 1)
                 if host
             ],
-            "edges": [{"zone": host[0], "host": host, "address": at} for host, at in ADDRESSES.items() if host in hosts],
+            "edges": [
+                {"zone": host[0], "host": host, "address": at} for host, at in ADDRESSES.items() if host in hosts
+            ],
         }
         for region, hosts in regions.items()
     }
@@ -113,7 +115,8 @@ def replacement(host, lives=False, regions=REGIONS):
 
 def update(*outdated):
     pending = {
-        host: {"packages": ["openssl"] if host in outdated else [], "restart": "", "begun": False} for host in ("a1", "b1", "d1", "o1")
+        host: {"packages": ["openssl"] if host in outdated else [], "restart": "", "begun": False}
+        for host in ("a1", "b1", "d1", "o1")
     }
     return upkeep_chosen(pending, reboot="")
 

@@ -35,20 +35,28 @@ def play_calling(file: str, role: str, name: str) -> dict[str, Any]:
     return found
 
 
-def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any):
+def run_play(
+    place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any
+):
     """Write a playbook and an inventory into `place`, and run the playbook. `options` are passed on to `playbook()`.
 
-    `play` is one play, by default for all hosts and without facts, or the text of a playbook. `hosts` maps names to host variables and
-    defaults to localhost; `variables` apply to all of them. Every host is this machine.
+    `play` is one play, by default for all hosts and without facts, or the text of a playbook. `hosts` maps names to
+    host variables and defaults to localhost; `variables` apply to all of them. Every host is this machine.
     """
-    (place / "play.yml").write_text(play if isinstance(play, str) else json.dumps([{"hosts": "all", "gather_facts": False} | play]))
-    (place / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts or {"localhost": {}}, "vars": LOCAL | (variables or {})}}))
+    (place / "play.yml").write_text(
+        play if isinstance(play, str) else json.dumps([{"hosts": "all", "gather_facts": False} | play])
+    )
+    (place / "hosts.json").write_text(
+        json.dumps({"all": {"hosts": hosts or {"localhost": {}}, "vars": LOCAL | (variables or {})}})
+    )
     return playbook(place / "play.yml", "-i", place / "hosts.json", *arguments, **options)
 
 
 def run(place, play, hosts, *arguments):
     """Run ``play`` with the project's roles or those in ``place``. Returns (exit code, output)."""
-    (place / "hosts.json").write_text(json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}}))
+    (place / "hosts.json").write_text(
+        json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}})
+    )
     (place / "play.yml").write_text(json.dumps([play | {"become": False, "gather_facts": False}]))
     done = playbook("-i", place / "hosts.json", place / "play.yml", *arguments)
     return done.returncode, " ".join((done.stdout + done.stderr).split())
@@ -59,4 +67,6 @@ def play(place: Path, what: dict[str, Any], inventory: Path, **given: Any) -> No
     (place / "play.yml").write_text(yaml.safe_dump([what]))
     done = playbook(place / "play.yml", "-i", inventory, "-e", json.dumps(HERE | given))
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "group definition" not in done.stdout + done.stderr, "Ansible parsed an unrelated file as part of the inventory"
+    assert "group definition" not in done.stdout + done.stderr, (
+        "Ansible parsed an unrelated file as part of the inventory"
+    )

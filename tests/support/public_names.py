@@ -1,4 +1,7 @@
-"""Prints this tree's public names in the format of tests/policy/released_names.yml. It patches argparse, so run it as a script."""
+"""Prints this tree's public names in the format of tests/policy/released_names.yml.
+
+It patches argparse, so run it as a script.
+"""
 
 import argparse
 import inspect
@@ -25,7 +28,9 @@ def load(path: Path) -> Any:
 
 
 def parser_of(main: Callable[..., object], *arguments: object, prog: str = "") -> argparse.ArgumentParser:
-    """Capture a command's argument parser: run `main`, and interrupt it when a parser whose name ends with `prog` starts parsing."""
+    """Capture a command's argument parser: run `main`, and interrupt it when a parser whose name ends with `prog`
+    starts parsing.
+    """
     parse = argparse.ArgumentParser.parse_known_args
 
     def intercept(parser: argparse.ArgumentParser, *rest: Any) -> Any:
@@ -82,7 +87,10 @@ def runbook_arguments() -> Names:
 
 
 def variables() -> Names:
-    """Yield the public Ansible names, such as entry points and variables. Role variables are listed without the role's prefix."""
+    """Yield the public Ansible names, such as entry points and variables.
+
+    Role variables are listed without the role's prefix.
+    """
     from holdfast_cli.dev.role_variables import is_internal, public_options, public_outputs
 
     for path in ROOT.glob("roles/[!_]*/meta/argument_specs.yml"):
@@ -118,7 +126,9 @@ def settings() -> Names:
         for name in ("secret_key", "redis_password"):
             Path(secrets, name).write_text("0123456789abcdef" * 2)
         Path(secrets, "api_tokens").write_text(json.dumps([{"name": "ops", "role": "admin", "sha256": "a" * 64}]))
-        environment = Environment(APP_MODE="cp", REGION="east", ZONE="a", NODES="n=a:1", LOCAL_NODES="n", SECRETS_DIR=secrets)
+        environment = Environment(
+            APP_MODE="cp", REGION="east", ZONE="a", NODES="n=a:1", LOCAL_NODES="n", SECRETS_DIR=secrets
+        )
         environment.update(PEER_REGION="west", PEER_NODES="n=b:1", WITNESS="c:1")
         environment.update({f"REDIS_TLS_{part}_FILE": __file__ for part in ("CA", "CERT", "KEY")})
         settings.load(environment)
@@ -127,7 +137,10 @@ def settings() -> Names:
 
 
 def routes() -> Names:
-    """Yield the HTTP API's names from the OpenAPI document. test_openapi_conformance.py checks that document against the service."""
+    """Yield the HTTP API's names from the OpenAPI document.
+
+    test_openapi_conformance.py checks that document against the service.
+    """
     from holdfast.errors import ALL_ERRORS
     from holdfast.server.openapi import document
 
@@ -140,16 +153,23 @@ def routes() -> Names:
                 parameters = shared + methods[method].get("parameters", [])
                 yield (
                     f"route {path}",
-                    [method.upper(), *(f"{method.upper()}.{each['name']}" for each in parameters if each["in"] != "path")],
+                    [
+                        method.upper(),
+                        *(f"{method.upper()}.{each['name']}" for each in parameters if each["in"] != "path"),
+                    ],
                 )
         for name, schema in spec["components"]["schemas"].items():
             yield f"schema {name}", schema.get("properties", ())
 
 
 def telemetry() -> Names:
-    """Yield metric and event names by searching the source, since most events occur only during faults. May include false matches."""
+    """Yield metric and event names by searching the source, since most events occur only during faults.
+
+    May include false matches.
+    """
     for path in [*ROOT.glob("app/src/**/*.py"), *ROOT.glob("roles/*/files/holdfast-*")]:
-        if path.parent.name in ("health", "slow"):  # `holdfast health` and `holdfast slow` read metrics, but define none
+        # `holdfast health` and `holdfast slow` read metrics, but define none
+        if path.parent.name in ("health", "slow"):
             continue
         text = path.read_text()
         # Match a metric only where it is defined: before its help text, or in an assignment.
@@ -165,7 +185,10 @@ def telemetry() -> Names:
 
 
 def client() -> Names:
-    """Yield the Python client's classes, bases, attributes and parameters. `put.1.key` means that `key` is parameter 1 of `put`."""
+    """Yield the Python client's classes, bases, attributes and parameters.
+
+    `put.1.key` means that `key` is parameter 1 of `put`.
+    """
     import holdfast_client
 
     unconnected = holdfast_client.Client("http://127.0.0.1:1", "token")

@@ -96,7 +96,9 @@ def run(
             (place / each).mkdir(exist_ok=True)
             (place / "etc/holdfast/redis" / each / "secrets").mkdir(parents=True, exist_ok=True)
             write_program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
-    patterns = [f"exec {option}{name} *" for ports in hosts.values() for name in ports for option in ("", "--interactive ")]
+    patterns = [
+        f"exec {option}{name} *" for ports in hosts.values() for name in ports for option in ("", "--interactive ")
+    ]
     Stub(place / "docker", dict.fromkeys(patterns, in_container)).add(docker or {})
     play = {"any_errors_fatal": True, "roles": ["_common"], "vars": variables, "tasks": tasks}
     return run_play(place, play, *options, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}")

@@ -1,4 +1,7 @@
-"""Helpers to import roles' Python modules and to run copies of roles. Importing this file makes the roles' module_utils importable."""
+"""Helpers to import roles' Python modules and to run copies of roles.
+
+Importing this file makes the roles' module_utils importable.
+"""
 
 import contextlib
 import importlib.machinery

@@ -61,7 +61,10 @@ def strings(document: Any, key: str = "") -> Iterator[tuple[str, str]]:
 
 
 def templates(root: Path, messages: bool = False) -> Iterator[tuple[str, str]]:
-    """Yield (file, text) for all Jinja in roles, playbooks and runbooks. Task messages are skipped unless `messages` is true."""
+    """Yield (file, text) for all Jinja in roles, playbooks and runbooks.
+
+    Task messages are skipped unless `messages` is true.
+    """
     for path in sorted(path for place in ("roles", "playbooks", "runbooks") for path in (root / place).rglob("*")):
         name = str(path.relative_to(root))
         if path.suffix == ".j2":

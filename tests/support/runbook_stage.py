@@ -1,7 +1,7 @@
 """The stage: a harness that runs the real runbooks under ansible-playbook, with stub roles that only log their calls.
 
-A test can make any call fail or any host unreachable, and see within seconds which phases run. Role `evidence` is real, except for its
-changes to hosts.
+A test can make any call fail or any host unreachable, and see within seconds which phases run. Role `evidence` is real,
+except for its changes to hosts.
 """
 
 import concurrent.futures
@@ -96,7 +96,10 @@ ROLE_FACTS: dict[str, Any] = {
 
 def entries(play: dict[str, Any]) -> list[str]:
     """The roles' entry points that a play calls, as `<role>/<tasks_from>`."""
-    used = [task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") for task in tasks(play.get("tasks"))]
+    used = [
+        task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role")
+        for task in tasks(play.get("tasks"))
+    ]
     return [f"{role['name']}/{role.get('tasks_from', 'main')}" for role in used if role]
 
 
@@ -126,20 +129,27 @@ class Run:
         self.begin = begin = play_lines(runbook)
         #: (play's number in the file, entry point, host), in the order of the calls.
         self.called = [
-            (begin.index(int(line)), entry, host) for line, entry, host in (each.split("|") for each in called) if int(line) in begin
+            (begin.index(int(line)), entry, host)
+            for line, entry, host in (each.split("|") for each in called)
+            if int(line) in begin
         ]
         undone = (place / "undone").read_text().splitlines() if (place / "undone").exists() else []
         #: The entry points that the rollback called, in order.
         self.undone = [entry for entry, _ in itertools.groupby(each.split("|")[1] for each in undone)]
         self.reached = sorted({play for play, _, _ in self.called})
-        self.records = [json.loads(path.read_text()) | {"run": path.parent.name} for path in place.glob("evidence/*/record.json")]
+        self.records = [
+            json.loads(path.read_text()) | {"run": path.parent.name} for path in place.glob("evidence/*/record.json")
+        ]
 
     def hosts(self, play: int) -> list[str]:
         """The hosts on which a play called a role, ordered by their first call."""
         return list(dict.fromkeys(host for number, _, host in self.called if number == play))
 
     def first_call(self, play: int) -> tuple[str, str]:
-        """Return (call, host) for the play's first role call, on the last host that made it. `run(broken=call)` makes that call fail."""
+        """Return (call, host) for the play's first role call, on the last host that made it.
+
+        `run(broken=call)` makes that call fail.
+        """
         first = next(entry for number, entry, _ in self.called if number == play)
         host = [host for number, entry, host in self.called if (number, entry) == (play, first)][-1]
         return f"{self.begin[play]}|{first}|{host}", host
@@ -152,7 +162,8 @@ class Stage:
         for program in ("ansible", "ansible-playbook"):  # the callback plugin finds these next to argv[0]
             (place / "bin" / program).write_text(f'#!/bin/sh\nexec "{ROOT}/.venv/bin/{program}" "$@"\n')
         (place / "bin/ansible").write_text(
-            '#!/bin/sh\necho "$@" >> "$STAGE/freed"; for host in $(echo "$1" | tr , " "); do echo "$host | CHANGED"; done\n'
+            '#!/bin/sh\necho "$@" >> "$STAGE/freed"; for host in $(echo "$1" | tr , " "); do echo "$host | CHANGED"; '
+            "done\n"
         )
         for program in (place / "bin").iterdir():
             program.chmod(0o755)
@@ -170,7 +181,9 @@ class Stage:
         roles = self.place / "roles"
         shutil.copytree(ROOT / "roles/evidence", roles / "evidence")
         opened = roles / "evidence/tasks/open.yml"
-        opened.write_text(yaml.safe_dump([task for task in yaml.safe_load(opened.read_text()) if "ansible.builtin.file" not in task]))
+        opened.write_text(
+            yaml.safe_dump([task for task in yaml.safe_load(opened.read_text()) if "ansible.builtin.file" not in task])
+        )
         (roles / "evidence/meta/argument_specs.yml").unlink()  # validation would add a task per call and host
         shutil.copytree(ROOT / "roles/network", roles / "network")
         shutil.copytree(ROOT / "roles/region/library", roles / "region/library")
@@ -178,9 +191,21 @@ class Stage:
             (roles / "region" / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         copy_common(roles)
-        used = {entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)}
-        used |= {entry for path in ROOT.glob("runbooks/tasks/*.yml") for entry in entries({"tasks": yaml.safe_load(path.read_text())})}
-        used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe", "dns_failover/observe_there"}
+        used = {
+            entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)
+        }
+        used |= {
+            entry
+            for path in ROOT.glob("runbooks/tasks/*.yml")
+            for entry in entries({"tasks": yaml.safe_load(path.read_text())})
+        }
+        used |= {
+            "region/reopen",
+            "firewall/rejoin",
+            "restore/remove",
+            "dns_failover/observe",
+            "dns_failover/observe_there",
+        }
         for role, entry in (one.split("/") for one in sorted(used)):
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
                 self._role(role, entry, *([REGISTER_UNDO] if entry == "remember" else []))
@@ -200,7 +225,11 @@ class Stage:
         Calls are attributed to plays by line number, so each stub's play starts on the same line as its import.
         """
         file, place = ROOT / f"runbooks/{runbook}.yml", self.place / "copies" / runbook
-        imports = [(play[IMPORT], begin) for play, begin in zip(plays(runbook), play_lines(runbook), strict=True) if IMPORT in play]
+        imports = [
+            (play[IMPORT], begin)
+            for play, begin in zip(plays(runbook), play_lines(runbook), strict=True)
+            if IMPORT in play
+        ]
         if not imports:
             return file
         if not place.exists():
@@ -219,16 +248,26 @@ class Stage:
     def _inventory(self, place: Path, dead: tuple[str, ...]) -> Path:
         def host(name: str) -> dict[str, Any]:
             region = HOSTS[name]
-            known = {"region": region, "region_other": "west" if region == "east" else "east", "ansible_connection": "local"}
+            known = {
+                "region": region,
+                "region_other": "west" if region == "east" else "east",
+                "ansible_connection": "local",
+            }
             known["restore_region_side"] = "restored" if region == "east" else "standing_by"
             known["region_is_active"] = region == "east"
             known["redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
-            # All hosts run on this machine, so keep their files out of its system paths. Only a host variable can override the paths in the
-            # runbooks' group_vars.
-            known |= {"evidence_records_directory": f"{place}/records", "evidence_metrics_directory": f"{place}/metrics"}
+            # All hosts run on this machine, so keep their files out of its system paths. Only a host variable can
+            # override the paths in the runbooks' group_vars.
+            known |= {
+                "evidence_records_directory": f"{place}/records",
+                "evidence_metrics_directory": f"{place}/metrics",
+            }
             return known | {"ansible_host": "127.0.0.1", "ansible_port": 1}
 
-        regions = {f"region_{region}": {"hosts": {n: host(n) for n, r in HOSTS.items() if r == region}} for region in ("east", "west")}
+        regions = {
+            f"region_{region}": {"hosts": {n: host(n) for n, r in HOSTS.items() if r == region}}
+            for region in ("east", "west")
+        }
         variables = ROLE_FACTS | {
             "stage_directory": str(place),
             "dead": dead,
@@ -246,7 +285,11 @@ class Stage:
             "monitors_there": ["o1"],
             "rotation_handout_directory": "tokens",
             "restore_host_nodes": [{"name": "db_g1", "host": "a1"}],
-            "region_nodes": [{"name": "db_g1", "host": "a1"}, {"name": "db_g2", "host": "b1"}, {"name": "db_g3", "host": "a1"}],
+            "region_nodes": [
+                {"name": "db_g1", "host": "a1"},
+                {"name": "db_g2", "host": "b1"},
+                {"name": "db_g3", "host": "a1"},
+            ],
             "dns_failover_observed": {"answers": False, "server": "192.0.2.1", "region": ""},
             "dns_failover_provider": "rfc2136",
         }
@@ -259,11 +302,15 @@ class Stage:
         (place / "hosts.yml").write_text(yaml.dump(inventory, Dumper=yaml.CSafeDumper))
         return place / "hosts.yml"
 
-    def run(self, runbook: str, *options: str, dead: tuple[str, ...] = (), without: tuple[str, ...] = (), **more: Any) -> Run:
-        """Run a runbook. `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails.
+    def run(
+        self, runbook: str, *options: str, dead: tuple[str, ...] = (), without: tuple[str, ...] = (), **more: Any
+    ) -> Run:
+        """Run a runbook.
 
-        `broken` can also be an entry point. `signals` maps entry points to the signal that the run receives when they are called.
-        `lost_at` is [entry point, host]: the call at which that host becomes unreachable.
+        `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails.
+
+        `broken` can also be an entry point. `signals` maps entry points to the signal that the run receives when they
+        are called. `lost_at` is [entry point, host]: the call at which that host becomes unreachable.
         """
         place = self.place / str(next(self.numbers))
         (place / "evidence").mkdir(parents=True)
@@ -298,4 +345,6 @@ def use_real_tasks(stage, role, *task_files):
 
 
 #: The rollback step that role `region` registers before it closes an open zone.
-REGISTER_UNDO = {"ansible.builtin.set_stats": {"data": {"holdfast_evidence": {"undo": [{"role": "region", "tasks_from": "reopen"}]}}}}
+REGISTER_UNDO = {
+    "ansible.builtin.set_stats": {"data": {"holdfast_evidence": {"undo": [{"role": "region", "tasks_from": "reopen"}]}}}
+}

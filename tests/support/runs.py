@@ -101,7 +101,12 @@ class Runs:
         (place / "runbooks/other.yml").write_text(RUNBOOK)
 
     def command(self, *arguments: str, runbook: str = "move", reason: str = REASON, confirm: str = "east") -> list[str]:
-        command = [str(ROOT / ".venv/bin/ansible-playbook"), f"{self.place}/runbooks/{runbook}.yml", "-i", f"{self.place}/hosts.yml"]
+        command = [
+            str(ROOT / ".venv/bin/ansible-playbook"),
+            f"{self.place}/runbooks/{runbook}.yml",
+            "-i",
+            f"{self.place}/hosts.yml",
+        ]
         return [*command, "-e", reason, "-e", f"confirm={confirm}", *arguments]
 
     def environment(self, user: str = "anna") -> dict[str, str]:
@@ -110,7 +115,9 @@ class Runs:
 
     def start(self, *arguments: str, user: str = "anna", **options: str) -> subprocess.Popen[str]:
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        return subprocess.Popen(self.command(*arguments, **options), cwd=ROOT, env=self.environment(user), text=True, **pipes)
+        return subprocess.Popen(
+            self.command(*arguments, **options), cwd=ROOT, env=self.environment(user), text=True, **pipes
+        )
 
     def at_a_terminal(self, typed: str, *arguments: str) -> tuple[int, str]:
         """Run the runbook on a pseudo-terminal, and answer the confirmation prompt with `typed`."""
@@ -127,7 +134,8 @@ class Runs:
                     if not (more := os.read(terminal, 4096)):
                         break
                     output += more
-                elif prompted and len(pauses) > 1:  # retry: Ansible discards input that arrives before it starts reading
+                elif prompted and len(pauses) > 1:
+                    # retry: Ansible discards input that arrives before it starts reading
                     os.write(terminal, typed.encode() + b"\r")
                     del pauses[0]
                 else:
@@ -150,9 +158,20 @@ class Runs:
         """Create a leftover lock whose last heartbeat was `age` seconds ago."""
         path = self.place / "locks/one/runbook.lock"
         path.parent.mkdir(exist_ok=True)
-        held = {"holder": OPERATOR, "runbook": "move", "run": "earlier", "pid": 2**22 + 1, "since": "then", "heartbeat": time.time() - age}
+        held = {
+            "holder": OPERATOR,
+            "runbook": "move",
+            "run": "earlier",
+            "pid": 2**22 + 1,
+            "since": "then",
+            "heartbeat": time.time() - age,
+        }
         path.write_text(json.dumps(held | lock))
 
     def until_it_waits(self, process) -> None:
-        wait_for("the run reaches phase 5", lambda: (self.place / "waiting").exists() or process.poll() is not None, seconds=120)
+        wait_for(
+            "the run reaches phase 5",
+            lambda: (self.place / "waiting").exists() or process.poll() is not None,
+            seconds=120,
+        )
         assert (self.place / "waiting").exists(), process.communicate()[0]

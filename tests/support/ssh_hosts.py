@@ -29,7 +29,9 @@ class Servers:
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         self.system("debian", 13)
         path = "-oSetEnv=PATH=/etc/own:/usr/bin:/bin"
-        self.server = self.host.serve_ssh("-f/dev/null", path, "-oHostKey=/etc/ssh/ssh_host_ed25519_key", known=key.with_suffix(".pub"))
+        self.server = self.host.serve_ssh(
+            "-f/dev/null", path, "-oHostKey=/etc/ssh/ssh_host_ed25519_key", known=key.with_suffix(".pub")
+        )
         given = arguments(self.inventory, ZONES, user=user, key=str(key), admins="127.0.0.1", **answers)
         subprocess.run([ROOT / "bin/holdfast-deploy", "init", *given], check=True, capture_output=True)
         self.edit("192.0.2.1", "127.0.0.1")
@@ -44,7 +46,9 @@ class Servers:
     def system(self, name: str, version: int) -> None:
         """Set the operating system that the servers report."""
         (self.host.etc / "os-release").unlink(missing_ok=True)
-        (self.host.etc / "os-release").write_text(f"ID={name}\nNAME={name.title()}\nVERSION_ID={version}\nVERSION={version}\n")
+        (self.host.etc / "os-release").write_text(
+            f"ID={name}\nNAME={name.title()}\nVERSION_ID={version}\nVERSION={version}\n"
+        )
         (self.host.etc / "debian_version").write_text(f"{version}.1\n")
 
     def edit(self, old: str, new: str) -> None:
@@ -54,17 +58,23 @@ class Servers:
 
     def site(self, *arguments: str, typed: dict[str, str] | None = None) -> tuple[int, str]:
         """Run `site` and return (exit code, output). With ``typed``, {prompt: answer}, it runs on a pseudo-terminal."""
-        env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {"HOME": str(self.home)}
+        env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {
+            "HOME": str(self.home)
+        }
         command = [ROOT / "bin/holdfast-deploy", "site", "-i", "mine", *arguments]
         if typed is None:
             done = self.host.run(*command, env=env, stdin=subprocess.DEVNULL)
             return done.returncode, done.stdout + done.stderr
         terminal, theirs = pty.openpty()
-        process = self.host.start("setsid", "--ctty", "--wait", *command, env=env, stdin=theirs, stdout=theirs, stderr=theirs)
+        process = self.host.start(
+            "setsid", "--ctty", "--wait", *command, env=env, stdin=theirs, stdout=theirs, stderr=theirs
+        )
         os.close(theirs)
         output, waiting = "", dict(typed)
         while True:
-            assert select.select([terminal], [], [], 120)[0], f"no output for 120 s, probably at an unexpected prompt: {output}"
+            assert select.select([terminal], [], [], 120)[0], (
+                f"no output for 120 s, probably at an unexpected prompt: {output}"
+            )
             try:
                 output += os.read(terminal, 4096).decode()
             except OSError:  # the process has exited

@@ -1,4 +1,6 @@
-"""Runs the real OpenTofu or Terraform as configured in docs/tfstate.md, and provides test proxies between it and the edge."""
+"""Runs the real OpenTofu or Terraform as configured in docs/tfstate.md, and provides test proxies between it and the
+edge.
+"""
 
 import contextlib
 import json
@@ -21,7 +23,8 @@ from tests.support.waiting import wait_for
 
 NAME = "cp.holdfast.test"
 URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"
-#: Test resources that need only the built-in provider. An apply waits, holding the lock, while the file hold-<release> exists.
+#: Test resources that need only the built-in provider. An apply waits, holding the lock, while the file hold-<release>
+#: exists.
 RESOURCES = """
 variable "release" { type = number }
 resource "terraform_data" "server" {
@@ -50,7 +53,10 @@ def proxy(handler, **attributes):
 
 
 class Tunnel(BaseHTTPRequestHandler):
-    """A CONNECT proxy that replaces DNS: it tunnels requests for NAME to an edge, and refuses all others. TLS ends at the edge."""
+    """A CONNECT proxy that replaces DNS: it tunnels requests for NAME to an edge, and refuses all others.
+
+    TLS ends at the edge.
+    """
 
     def do_CONNECT(self) -> None:
         assert f"https://{self.path}" == URL, self.path
@@ -86,7 +92,12 @@ class Project:
         self.program, self.directory, self.site, self.tunnel = program, directory, site, tunnel
         self.key = f"infra/{uuid.uuid4()}"
         self.path = f"/v1/tfstate/{self.key}"
-        environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "TOKEN": site.token, "HTTPS_PROXY": tunnel.url}
+        environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(directory),
+            "TOKEN": site.token,
+            "HTTPS_PROXY": tunnel.url,
+        }
         environment |= {"CHECKPOINT_DISABLE": "1", "TF_CLI_ARGS": "-no-color"}
         self.options = {"cwd": directory, "env": environment, "text": True}
         shutil.copy(site.ca_file, directory / "ca.pem")
@@ -116,12 +127,18 @@ class Project:
         return (self.directory / f"started-{release}").exists()
 
     def assert_no_changes(self, release: int) -> None:
-        """Assert that a plan shows no changes. A plan takes the state lock, so this also shows that no lock was left behind."""
+        """Assert that a plan shows no changes.
+
+        A plan takes the state lock, so this also shows that no lock was left behind.
+        """
         succeeded(self.run("plan", "-detailed-exitcode", f"-var=release={release}"))
 
     @contextlib.contextmanager
     def paused_apply(self, release: int):
-        """Start an apply and pause it while it changes a resource. Yields a function that resumes the apply and returns its result."""
+        """Start an apply and pause it while it changes a resource.
+
+        Yields a function that resumes the apply and returns its result.
+        """
         hold, log = self.directory / f"hold-{release}", self.directory / f"apply-{release}.log"
         hold.touch()
         command = self.command("apply", "-auto-approve", f"-var=release={release}")
@@ -130,7 +147,10 @@ class Project:
             hold.unlink()
             return subprocess.CompletedProcess(command, run.wait(300), log.read_text())
 
-        with log.open("w") as out, subprocess.Popen(command, stdout=out, stderr=out, start_new_session=True, **self.options) as run:
+        with (
+            log.open("w") as out,
+            subprocess.Popen(command, stdout=out, stderr=out, start_new_session=True, **self.options) as run,
+        ):
             try:
                 wait_for("the apply starts", lambda: self.started(release), seconds=120, logs=[log])
                 yield finish
@@ -139,8 +159,15 @@ class Project:
                     os.killpg(run.pid, signal.SIGKILL)
 
     def request(self, method: str, path: str = "", **options) -> requests.Response:
-        defaults = {"auth": ("any", self.site.token), "verify": self.site.ca_file, "proxies": {"https": self.tunnel.url}, "timeout": 60}
+        defaults = {
+            "auth": ("any", self.site.token),
+            "verify": self.site.ca_file,
+            "proxies": {"https": self.tunnel.url},
+            "timeout": 60,
+        }
         with requests.Session() as session:
             session.trust_env = False
-            session.mount(URL, HTTPAdapter(max_retries=Retry(10, read=0, allowed_methods=None, status_forcelist=(503, 504))))
+            session.mount(
+                URL, HTTPAdapter(max_retries=Retry(10, read=0, allowed_methods=None, status_forcelist=(503, 504)))
+            )
             return session.request(method, URL + (path or self.path), **defaults | options)

@@ -102,7 +102,13 @@ class Steps:
         project.assert_no_changes(1)
         project.request("POST", data=state + b" " * (13 << 20)).raise_for_status()
         failed(project.apply(2), r"\b413\b")
-        project.request("PUT", f"/v1/kv/{project.key}", data="text", auth=None, headers={"Authorization": f"Bearer {project.site.token}"})
+        project.request(
+            "PUT",
+            f"/v1/kv/{project.key}",
+            data="text",
+            auth=None,
+            headers={"Authorization": f"Bearer {project.site.token}"},
+        )
         failed(project.apply(2), r"\b400\b")
         assert not project.started(2)
 

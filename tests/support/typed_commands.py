@@ -13,7 +13,9 @@ from tests.support import ROOT
 
 #: The text of all files that define inventory variables.
 VARIABLES = "".join(
-    path.read_text() for part in ("roles/*/defaults", "inventories/*/group_vars/all") for path in ROOT.glob(f"{part}/*.yml")
+    path.read_text()
+    for part in ("roles/*/defaults", "inventories/*/group_vars/all")
+    for path in ROOT.glob(f"{part}/*.yml")
 )
 
 
@@ -21,8 +23,14 @@ def code(text: str) -> set[str]:
     """Extract the commands from Markdown code blocks and inline code, splitting pipelines and command lists."""
     blocks = re.findall(r"^\s*```\w*\n(.*?)^\s*```", text, re.M | re.S)
     plain = re.sub(r"^\s*```\w*\n.*?^\s*```", "", text, flags=re.M | re.S)
-    lines = [line.removeprefix("$ ") for block in blocks for line in block.splitlines()] + re.findall(r"`([^`\n]+)`", plain)
-    return {part.strip().removeprefix("sudo ") for line in lines for part in re.split(r"; |&& |\| ", line.partition(" #")[0])}
+    lines = [line.removeprefix("$ ") for block in blocks for line in block.splitlines()] + re.findall(
+        r"`([^`\n]+)`", plain
+    )
+    return {
+        part.strip().removeprefix("sudo ")
+        for line in lines
+        for part in re.split(r"; |&& |\| ", line.partition(" #")[0])
+    }
 
 
 def usage_error(*words: str) -> str:
@@ -43,7 +51,10 @@ def playbook_text(playbook: Path) -> str:
 
 
 def problem(command: str) -> str:
-    """Return why a command is invalid, or '' if it is valid or not ours. A bare command name without arguments is valid."""
+    """Return why a command is invalid, or '' if it is valid or not ours.
+
+    A bare command name without arguments is valid.
+    """
     if re.match(r"holdfast \w", command):
         words = shlex.split(re.sub(r"<[^>]*>|\bN\b", "1", command.partition(" > ")[0]))[1:]
         named = not any(word.startswith("-") or "<" in command for word in words)

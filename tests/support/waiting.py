@@ -10,7 +10,9 @@ from typing import Any
 PATIENCE_SEC = 60.0
 
 
-def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE_SEC, pause: float = 0.02, logs: Iterable[Path] = ()) -> Any:
+def wait_for(
+    what: str, check: Callable[[], Any], seconds: float = PATIENCE_SEC, pause: float = 0.02, logs: Iterable[Path] = ()
+) -> Any:
     """Poll `check` and return its first true result. A timeout fails the test, and shows `logs`.
 
     Lower `seconds` only to test a time limit of the product.

@@ -1,4 +1,6 @@
-"""Prompts for missing secrets that Holdfast cannot generate: the credentials of a backup server or an alert receiver."""
+"""Prompts for missing secrets that Holdfast cannot generate: the credentials of a backup server or an alert
+receiver.
+"""
 
 import getpass
 import re
@@ -16,7 +18,9 @@ QUESTIONS = {
 
 
 def missing_for_alerts(inventory: Path, defined: Sequence[str]) -> list[str]:
-    """The vault variables for alert receivers (RECEIVERS) that the inventory refers to, but that are missing from `defined`."""
+    """The vault variables for alert receivers (RECEIVERS) that the inventory refers to, but that are missing from
+    `defined`.
+    """
     text = "\n".join(file.read_text(errors="replace") for file in variable_files(inventory))
     names = (receiver.variable for receiver in RECEIVERS.values())
     return [name for name in names if name not in defined and re.search(rf"(?m)^[^#\n]*\{{\{{ {name} \}}\}}", text)]

@@ -1,7 +1,7 @@
 """Read-only checks that new hosts meet the inventory's requirements: address, free ports, memory and disk.
 
-Hosts that already run Holdfast are skipped, because it occupies their ports. playbooks/preflight.yml checks those, and also tests
-connectivity between hosts.
+Hosts that already run Holdfast are skipped, because it occupies their ports. playbooks/preflight.yml checks those, and
+also tests connectivity between hosts.
 """
 
 import concurrent.futures
@@ -40,7 +40,11 @@ class Requirements:
 def check_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
     for name, region in regions.items():
         if (count := len(region["nodes"])) < 3 or count % 2 == 0:
-            yield name, f"has {count} nodes", "use 3, 5 or 7 zones: an even count tolerates no more failures than the odd count below it"
+            yield (
+                name,
+                f"has {count} nodes",
+                "use 3, 5 or 7 zones: an even count tolerates no more failures than the odd count below it",
+            )
         for zone, times in Counter(str(edge.get("zone")) for edge in region["edges"]).items():
             if times > 1:
                 yield name, f"has {times} hosts in zone {zone}", "give each host its own zone"
@@ -52,7 +56,11 @@ def check_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
         try:
             ipaddress.ip_address(address.strip("[]"))
         except ValueError:
-            yield host, f"{address} is not an IP address", "set address to the host's own IP address; only ansible_host may be a name"
+            yield (
+                host,
+                f"{address} is not an IP address",
+                "set address to the host's own IP address; only ansible_host may be a name",
+            )
 
 
 def check_hosts(probes: Sequence[Seen], needs: Mapping[str, Requirements]) -> list[Row]:
@@ -66,11 +74,22 @@ def check_hosts(probes: Sequence[Seen], needs: Mapping[str, Requirements]) -> li
         code, stdout, stderr = ssh.run(host.connection, "python3 -", f"{program}\nimport json\n{call}\n")
         if code == 255:
             return [
-                (host.connection.name, *ssh_failures.explain(host.connection.ssh(), host.connection.name, host.connection.address, stderr))
+                (
+                    host.connection.name,
+                    *ssh_failures.explain(host.connection.ssh(), host.connection.name, host.connection.address, stderr),
+                )
             ]
         if code != 0:
-            return [(host.connection.name, f"cannot be checked: {stderr.strip().rpartition(chr(10))[2]}", "fix that error on the host")]
-        return [(host.connection.name, *row) for row in _unmet_requirements(json.loads(stdout.splitlines()[-1]), required)]
+            return [
+                (
+                    host.connection.name,
+                    f"cannot be checked: {stderr.strip().rpartition(chr(10))[2]}",
+                    "fix that error on the host",
+                )
+            ]
+        return [
+            (host.connection.name, *row) for row in _unmet_requirements(json.loads(stdout.splitlines()[-1]), required)
+        ]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return [row for rows in pool.map(check, new) for row in rows]
@@ -89,4 +108,7 @@ def _unmet_requirements(facts: Mapping[str, Any], needs: Requirements) -> Iterat
     if facts["memory"] < (minimum := needs.data_bytes + MEMORY_OVERHEAD):
         yield f"has {facts['memory'] / GIB:.1f} GiB of memory", f"give it {minimum / GIB:.1f} GiB or more{alternative}"
     if facts["disk"] < (minimum := DISK_FACTOR * needs.data_bytes + DISK_OVERHEAD):
-        yield f"has {facts['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {minimum / GIB:.1f} GiB or more{alternative}"
+        yield (
+            f"has {facts['disk'] / GIB:.1f} GiB free for {needs.directory}",
+            f"give it {minimum / GIB:.1f} GiB or more{alternative}",
+        )

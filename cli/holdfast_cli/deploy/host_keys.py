@@ -47,14 +47,22 @@ def _fetch(connection: Way) -> Key | None:
         ]
         command = [*connection.ssh(*options, "PreferredAuthentications=none"), connection.address, "true"]
         with contextlib.suppress(subprocess.TimeoutExpired):
-            subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=COMMAND_TIMEOUT_SECONDS, start_new_session=True)
+            subprocess.run(
+                command,
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                timeout=COMMAND_TIMEOUT_SECONDS,
+                start_new_session=True,
+            )
         line = known_hosts.read_text().strip() if known_hosts.exists() else ""
     return Key(connection.name, line, _known_hosts_file(connection)) if line else None
 
 
 def _known_hosts_file(connection: Way) -> Path:
     """The known_hosts file that ssh uses for this host, given the user's SSH configuration."""
-    return Path(ssh_failures.settings(connection.ssh(), connection.address)["userknownhostsfile"][0].split()[0]).expanduser()
+    return Path(
+        ssh_failures.settings(connection.ssh(), connection.address)["userknownhostsfile"][0].split()[0]
+    ).expanduser()
 
 
 def save(keys: Sequence[Key]) -> None:

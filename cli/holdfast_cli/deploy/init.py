@@ -25,11 +25,23 @@ from .prompts import HostDialogue, ask
 QUESTIONS: list[tuple[str, Callable[[str], Any], str]] = [
     ("user", decisions.user, "SSH user (root, or a user with sudo)"),
     ("key", decisions.key, "Path of the private SSH key (e.g. ~/.ssh/id_ed25519), or 'agent' to let ssh find it"),
-    ("domain", decisions.domain, "Domain for the DNS records (e.g. kv.example.net), or 'none' if clients connect by IP address"),
+    (
+        "domain",
+        decisions.domain,
+        "Domain for the DNS records (e.g. kv.example.net), or 'none' if clients connect by IP address",
+    ),
     ("admins", decisions.networks, "Networks allowed to use SSH, including this machine's (e.g. 203.0.113.0/24)"),
     ("clients", decisions.clients, "Networks allowed to use the API (e.g. 192.0.2.0/24), or 'any'"),
-    ("backups", decisions.backups, "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)"),
-    ("alerts", decisions.alerts, f"Where alerts go ({', '.join(decisions.RECEIVERS)}, or 'none'); site asks for the key or URL"),
+    (
+        "backups",
+        decisions.backups,
+        "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)",
+    ),
+    (
+        "alerts",
+        decisions.alerts,
+        f"Where alerts go ({', '.join(decisions.RECEIVERS)}, or 'none'); site asks for the key or URL",
+    ),
 ]
 EXTERNAL_BACKUPS = (
     "backups",
@@ -37,7 +49,9 @@ EXTERNAL_BACKUPS = (
     "Backup location outside the sites (sftp:user@host:/path, s3:https://host/bucket)",
 )
 BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
-STRETCHED = "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
+STRETCHED = (
+    "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
+)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
@@ -56,7 +70,9 @@ def main(arguments: list[str], name: str) -> int:
     try:
         answers = None if args.example else _collect_answers(args)
         folder.mkdir(parents=True, exist_ok=True)
-        state = args.state_directory or _claim_state_directory(folder, "production" if args.example else folder.resolve().name)
+        state = args.state_directory or _claim_state_directory(
+            folder, "production" if args.example else folder.resolve().name
+        )
         if answers:
             (folder / "hosts.yml").write_text(text(answers, state, team.command(folder, str(folder), name)))
             team.add_first_operator(folder, answers.key)
@@ -70,7 +86,11 @@ def main(arguments: list[str], name: str) -> int:
     except (KeyboardInterrupt, EOFError):
         print("\nCancelled. Nothing was written.")
         return 130
-    about = f"Copied the example to {folder}; its README.md explains what to edit." if args.example else f"Wrote {folder}/hosts.yml."
+    about = (
+        f"Copied the example to {folder}; its README.md explains what to edit."
+        if args.example
+        else f"Wrote {folder}/hosts.yml."
+    )
     print(NEXT.format(about=about, folder=folder, name=name, state=state))
     return 0
 
@@ -104,13 +124,22 @@ def _parser(name: str) -> argparse.ArgumentParser:
     parser = Parser(prog=f"{name} init", description=about)
     parser.add_argument("folder", type=_folder, help="new or empty directory for hosts.yml")
     parser.add_argument("--example", action="store_true", help="copy the full, commented example inventory instead")
-    about = "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
+    about = (
+        "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
+    )
     about += ". ADDRESS is on the host's interface; append ,public=ADDRESS behind NAT, and ,ssh=NAME to connect by name"
     parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help=about)
-    parser.add_argument("--between-regions", metavar="private|public", help=f"{BETWEEN}. Needed for two regions with public=")
-    about = "three sites: each zone is a data centre, and MS is the slowest round trip between them. Needs S3 or SFTP backups"
+    parser.add_argument(
+        "--between-regions", metavar="private|public", help=f"{BETWEEN}. Needed for two regions with public="
+    )
+    about = (
+        "three sites: each zone is a data centre, and MS is the slowest round trip between them. "
+        "Needs S3 or SFTP backups"
+    )
     parser.add_argument("--stretched", metavar="MS", help=about)
-    parser.add_argument("--jump-host", default="", metavar="[USER@]HOST[:PORT]", help="SSH through this host, to the private addresses")
+    parser.add_argument(
+        "--jump-host", default="", metavar="[USER@]HOST[:PORT]", help="SSH through this host, to the private addresses"
+    )
     about = "where to keep logs and the clients' tokens (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in QUESTIONS:
@@ -158,8 +187,14 @@ def _collect_answers(args: argparse.Namespace) -> Decisions:
 
 def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
     parse = partial(decisions.regions_apart, given=hosts)
-    if answer is None and len({host.region for host in hosts if host.region}) > 1 and any(host.public for host in hosts):
+    if (
+        answer is None
+        and len({host.region for host in hosts if host.region}) > 1
+        and any(host.public for host in hosts)
+    ):
         if not sys.stdin.isatty():
-            raise Problem("missing option: --between-regions", "pass private for peered networks or a VPN, otherwise public")
+            raise Problem(
+                "missing option: --between-regions", "pass private for peered networks or a VPN, otherwise public"
+            )
         return bool(ask(BETWEEN, parse))
     return parse(answer or "private")

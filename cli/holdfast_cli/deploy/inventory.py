@@ -63,15 +63,25 @@ def evaluate(
     keys: Sequence["Key"] = (),
     on_stderr: Callable[[str], None] | None = None,
 ) -> Any:
-    """Evaluate `variable` with `files` from playbooks/vars loaded. Return None if Ansible cannot read the inventory in `arguments`.
+    """Evaluate `variable` with `files` from playbooks/vars loaded.
+
+    Return None if Ansible cannot read the inventory in `arguments`.
 
     `keys` replace the environment's vault passwords, so that nobody is prompted twice.
     """
     variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in files]
-    command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
+    command = [
+        str(ansible("ansible")),
+        "operations[0]",
+        "--playbook-dir",
+        f"{paths.ROOT}/playbooks",
+        *variables,
+        *arguments,
+    ]
     # Base64-encode the value, because Ansible masks any output that equals a password.
     command += ["-m", "ansible.builtin.debug", "-a", "msg={{ " + variable + " | to_json | b64encode }}"]
-    # Passwords with surrounding whitespace cannot be piped: Ansible strips a file's content, though not a script's output.
+    # Passwords with surrounding whitespace cannot be piped: Ansible strips a file's content, though not a script's
+    # output.
     if keys and all(key.password == key.password.strip() for key in keys):
         replaced = ("ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST", "ANSIBLE_ASK_VAULT_PASS")
         environment = {name: value for name, value in environment.items() if name not in replaced}
@@ -84,15 +94,24 @@ def evaluate(
                 pipe.write(key.password)
             pipes.append(reader)
             command.append(f"--vault-id={key.vault_id}@/dev/fd/{reader}")
-        done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, pass_fds=pipes)
+        done = subprocess.run(
+            command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, pass_fds=pipes
+        )
     if on_stderr:
         on_stderr(done.stderr)
     if refusal := re.search(r"\[ERROR\]: Vault: (.*?)\. Fix: (.*)", done.stderr):
         raise Problem(f"{refusal[1]}. Nothing was changed", refusal[2])
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
     if "no vault secrets" in done.stdout + done.stderr:  # an encrypted file other than the vault could not be opened
-        cause = "the vault password is wrong" if "Decryption failed" in done.stdout + done.stderr else "there is no vault password"
-        fix = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
+        cause = (
+            "the vault password is wrong"
+            if "Decryption failed" in done.stdout + done.stderr
+            else "there is no vault password"
+        )
+        fix = (
+            "copy this inventory's password to ~/.holdfast-vault-password, "
+            "or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
+        )
         raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", fix)
     return json.loads(base64.b64decode(json.loads(answer[1]))) if done.returncode == 0 and answer else None
 
@@ -105,7 +124,10 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
         return None
     ignored = {f"WARNING: {line}": "" for line in fields.pop("ignored")}
     fields["warnings"] = ansible_warnings.in_output("".join(stderr)) | ignored
-    fields["problems"] = [*host_checks.check_regions(fields.pop("regions")), *host_checks.check_addresses(fields.pop("bound"))]
+    fields["problems"] = [
+        *host_checks.check_regions(fields.pop("regions")),
+        *host_checks.check_addresses(fields.pop("bound")),
+    ]
     fields["needs"] = {name: host_checks.Requirements(**one) for name, one in fields["needs"].items()}
     ports = fields.pop("ports")
     edges = [
@@ -115,5 +137,7 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
     ]
     for name in ("vault_file", "logs_directory", "ca_file", "token_file", "tokens_directory"):
         fields[name] = Path(fields[name])
-    fields["alert_keys_missing"] = given_secrets.missing_for_alerts(fields["vault_file"].parents[2], fields.pop("alert_keys"))
+    fields["alert_keys_missing"] = given_secrets.missing_for_alerts(
+        fields["vault_file"].parents[2], fields.pop("alert_keys")
+    )
     return Inventory([Way(**host) for host in fields.pop("hosts")], edges, **fields)

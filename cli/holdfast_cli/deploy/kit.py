@@ -1,4 +1,7 @@
-"""`holdfast-deploy kit` prints the recovery kit, and `fetch-inventory` gets the inventory back with it. Neither writes to a repository."""
+"""`holdfast-deploy kit` prints the recovery kit, and `fetch-inventory` gets the inventory back with it.
+
+Neither writes to a repository.
+"""
 
 import codecs
 import os
@@ -39,7 +42,10 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
 
     Errors go to stderr, because stdout is usually redirected.
     """
-    about = "Print the recovery kit, after testing it against the backup repository. Needs restic. Other options go to Ansible."
+    about = (
+        "Print the recovery kit, after testing it against the backup repository. Needs restic. "
+        "Other options go to Ansible."
+    )
     parser = Parser(f"{name} kit", description=about)
     parser.add_argument("-i", "--inventory", required="ANSIBLE_INVENTORY" not in environment)
     parser.parse_known_args(arguments)
@@ -55,7 +61,10 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
 
 
 def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path) -> int:
-    """Run `fetch-inventory`. Writes nothing unless every check passes. `name` is the program name to show in messages."""
+    """Run `fetch-inventory`.
+
+    Writes nothing unless every check passes. `name` is the program name to show in messages.
+    """
     parser = Parser(f"{name} fetch-inventory", description="Download the inventory from the backup repository.")
     parser.add_argument("kit", type=Path, help=f"the page that `{name} kit` printed, as a file")
     parser.add_argument("folder", type=Path, help="new or empty directory for the inventory")
@@ -73,8 +82,15 @@ def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path)
     copies = given.folder / inventory_archive.OUTSIDE
     notes = [f"The inventory refers to {path}. Copy {copies / key} there." for key, path in archive.outside.items()]
     if archive.holdfast != commit():
-        notes.append(f"This is Holdfast {commit()}. The recovery builds the service from it, so it must not be the older of the two.")
-    shown = {"folder": shlex.quote(str(given.folder)), "hosts": ", ".join(archive.hosts), "notes": "".join(f"\n{note}" for note in notes)}
+        notes.append(
+            f"This is Holdfast {commit()}. The recovery builds the service from it, "
+            "so it must not be the older of the two."
+        )
+    shown = {
+        "folder": shlex.quote(str(given.folder)),
+        "hosts": ", ".join(archive.hosts),
+        "notes": "".join(f"\n{note}" for note in notes),
+    }
     print(NEXT.format(name=name, stored=stored, holdfast=archive.holdfast, password=password, **shown))
     return 0
 
@@ -85,7 +101,9 @@ def trust_new_hosts(arguments: Sequence[str], environment: dict[str, str]) -> li
     rest = [word for word in arguments if word != "--accept-host-keys"]
     if given:
         # Omit free-text arguments such as `reason`: outside a runbook, Ansible would render them as templates.
-        variables = [f"-e{text}" for text in given.extra_vars if not re.search(rf"\b({'|'.join(extra_vars.TEXT)})\b", text)]
+        variables = [
+            f"-e{text}" for text in given.extra_vars if not re.search(rf"\b({'|'.join(extra_vars.TEXT)})\b", text)
+        ]
         if inventory := read_inventory([*(f"-i{source}" for source in given.inventory), *variables], environment):
             site._trust_host_keys(ssh.look(inventory.connections), given.accept_host_keys)
     return rest
@@ -98,9 +116,13 @@ def _text(data: bytes) -> str:
 
 
 def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Kit:
-    kit: Kit | None = evaluate("lookup('recovery_kit', 'kit')", [], arguments, environment | {"ANSIBLE_LOG_PATH": os.devnull})
+    kit: Kit | None = evaluate(
+        "lookup('recovery_kit', 'kit')", [], arguments, environment | {"ANSIBLE_LOG_PATH": os.devnull}
+    )
     if kit is None:
-        raise Problem("Ansible cannot read the inventory", f"holdfast-deploy preflight {shlex.join(arguments)} shows why")
+        raise Problem(
+            "Ansible cannot read the inventory", f"holdfast-deploy preflight {shlex.join(arguments)} shows why"
+        )
     if "cause" in kit:
         raise Problem(kit["cause"], kit["fix"])
     return kit
@@ -115,7 +137,9 @@ def _open(page: str, source: str) -> tuple[Kit, Archive, str]:
     except Problem as problem:
         if not changed:
             raise
-        raise Problem(problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.fix}") from None
+        raise Problem(
+            problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.fix}"
+        ) from None
 
 
 def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
@@ -125,18 +149,25 @@ def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
             snapshot = source.snapshots()[-1]
             encrypted = source.run("dump", snapshot["id"], f"/{inventory_archive.FILE}")
     except repository.RepositoryError as error:
-        login, identity = ("s3_key_id and s3_secret_key", "ca") if "s3_key_id" in kit else ("ssh_key and the user name", "host_keys")
+        login, identity = (
+            ("s3_key_id and s3_secret_key", "ca") if "s3_key_id" in kit else ("ssh_key and the user name", "host_keys")
+        )
         fix = error.fix.format(**{name: name for name in kit}, login=login, identity=identity)
         raise Problem(str(error), f"{fix}; {STORE}" if isinstance(error, repository.Empty) else fix) from None
     stored = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(repository.seconds(snapshot["time"])))
     try:
         archive = Archive.loads(pipe.run("decrypt", encrypted, kit["vault_password"].encode()))
     except pipe.Rejected as error:
-        fix = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
+        fix = (
+            "check vault_password for typos, or set it to the vault password of that time; "
+            f"{STORE} under the current one"
+        )
         raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {error.cause}", fix) from None
     if set(archive.hosts).isdisjoint(kit["hosts"].replace(",", " ").split()):
         cause = f"the kit is for {kit['hosts']}, but {source.url} holds the inventory of {', '.join(archive.hosts)}"
-        raise Problem(cause, "use that deployment's kit, or correct the repository's address; each deployment needs its own")
+        raise Problem(
+            cause, "use that deployment's kit, or correct the repository's address; each deployment needs its own"
+        )
     return archive, stored
 
 

@@ -1,6 +1,7 @@
 """The recovery kit as text that survives being printed and retyped. Messages give line numbers, and never quote a line.
 
-Checksums only locate typos. A kit still works if they are missing (0.2.0 printed none), or if a value was changed on purpose.
+Checksums only locate typos. A kit still works if they are missing (0.2.0 printed none), or if a value was changed on
+purpose.
 """
 
 import re
@@ -31,13 +32,17 @@ WIDTH = 80
 CONTINUED = "..."
 REQUIRED = ("hosts", "repository", "repository_password", "vault_password")
 NAMES = (*REQUIRED, "ca", *(name for names in CREDENTIALS.values() for name in names))
-#: Matches a `name = value` line. A name that is not in NAMES needs a space before the =, to distinguish it from padded Base64.
+#: Matches a `name = value` line. A name that is not in NAMES needs a space before the =, to distinguish it from padded
+#: Base64.
 FIELD = re.compile(rf"({'|'.join(NAMES)}|[\w-]+(?= ))\s*=\s*(.*)", re.IGNORECASE)
 Kit = dict[str, str]
 
 
 class Line(NamedTuple):
-    """One line of a field's value. `text` excludes the field's name and the indentation. `separator` joins it to the previous line."""
+    """One line of a field's value.
+
+    `text` excludes the field's name and the indentation. `separator` joins it to the previous line.
+    """
 
     number: int
     text: str
@@ -45,9 +50,16 @@ class Line(NamedTuple):
 
 
 def render(kit: Kit) -> str:
-    about = {"date": time.strftime("%Y-%m-%d"), "holdfast": commit(), "hosts": kit["hosts"], "folder": shlex.quote(kit["name"])}
+    about = {
+        "date": time.strftime("%Y-%m-%d"),
+        "holdfast": commit(),
+        "hosts": kit["hosts"],
+        "folder": shlex.quote(kit["name"]),
+    }
     header = [
-        textwrap.fill(f"# {line}", WIDTH, subsequent_indent="#     " if line.startswith(" ") else "# ", break_on_hyphens=False)
+        textwrap.fill(
+            f"# {line}", WIDTH, subsequent_indent="#     " if line.startswith(" ") else "# ", break_on_hyphens=False
+        )
         for line in HEADER.format(name=kit["name"], **about).splitlines()
     ]
     values, checksums = [], []
@@ -55,8 +67,22 @@ def render(kit: Kit) -> str:
         if value and name != "name":
             lines = _wrap(value.strip(), WIDTH - len(f"{name} = "))
             values.append(f"{name} = " + "\n  ".join(lines))
-            checksums += textwrap.wrap(f"{name} = {' '.join(map(_checksum, filter(None, lines)))}", WIDTH, subsequent_indent="  ")
-    return "\n".join([*header, "", "[kit]", *values, "", "# Optional: these find typos in the lines above.", "[checksums]", *checksums, ""])
+            checksums += textwrap.wrap(
+                f"{name} = {' '.join(map(_checksum, filter(None, lines)))}", WIDTH, subsequent_indent="  "
+            )
+    return "\n".join(
+        [
+            *header,
+            "",
+            "[kit]",
+            *values,
+            "",
+            "# Optional: these find typos in the lines above.",
+            "[checksums]",
+            *checksums,
+            "",
+        ]
+    )
 
 
 def parse(text: str, source: str) -> Kit:
@@ -94,7 +120,9 @@ def _wrap(value: str, first_width: int) -> list[str]:
     """Wrap a value so that no line ends in a space, which would be invisible on paper."""
     lines: list[str] = []
     for rest in map(str.strip, value.split("\n")):
-        while len(rest) > (width := WIDTH - 2 if lines else first_width) and (head := rest[:width].rstrip()) != CONTINUED:
+        while (
+            len(rest) > (width := WIDTH - 2 if lines else first_width) and (head := rest[:width].rstrip()) != CONTINUED
+        ):
             lines.append(head)
             rest = CONTINUED + rest[len(head) :]
         lines.append(rest)
@@ -123,6 +151,11 @@ def _section(text: str, title: str) -> dict[str, list[Line]]:
 def _separator(name: str, line: str, indented: bool, previous: str) -> str:
     if line.startswith(CONTINUED):
         return ""
-    if indented or not line or name in ("ssh_key", "ca") or (name == "host_keys" and line.startswith(("ssh-", "ecdsa-"))):
+    if (
+        indented
+        or not line
+        or name in ("ssh_key", "ca")
+        or (name == "host_keys" and line.startswith(("ssh-", "ecdsa-")))
+    ):
         return "\n"
     return "" if len(previous.rstrip()) >= WIDTH else " "  # a printer wrapped it, at the margin or between words

@@ -57,7 +57,8 @@ text, never a template."""
 
 #: The default vault password file, as in bin/vault-password.
 PASSWORD = Path.home() / ".holdfast-vault-password"
-#: Runs `token` in the virtual environment: it needs libraries that this process may lack. The first argument is the import bootstrap.
+#: Runs `token` in the virtual environment: it needs libraries that this process may lack. The first argument is the
+#: import bootstrap.
 WITH_LIBRARIES = """import runpy, sys; runpy.run_path(sys.argv[1])
 from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[2], sys.argv[3:]))"""
 #: Likewise for a runbook's arguments, because reading them needs PyYAML.
@@ -72,7 +73,10 @@ def main() -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    listed = {folder: textwrap.fill(f"{folder}: {_listed(folder)}", 100, subsequent_indent="  ") for folder in ("playbooks", "runbooks")}
+    listed = {
+        folder: textwrap.fill(f"{folder}: {_listed(folder)}", 100, subsequent_indent="  ")
+        for folder in ("playbooks", "runbooks")
+    }
     parser = argparse.ArgumentParser(
         NAME,
         description="Deploy and operate Holdfast, a replicated key-value service, on Debian hosts.",
@@ -85,12 +89,21 @@ def _parser() -> argparse.ArgumentParser:
         commands.add_parser(name, help=text, formatter_class=argparse.RawDescriptionHelpFormatter)
     run = commands.choices["run"]
     run.usage, run.epilog = "%(prog)s RUNBOOK [-i INVENTORY -e NAME=VALUE ...]", RUN_NOTES.format(**listed)
-    run.add_argument("runbook", nargs="?", default="", metavar="RUNBOOK", help="with --help or no options, print when and how to use it")
+    run.add_argument(
+        "runbook",
+        nargs="?",
+        default="",
+        metavar="RUNBOOK",
+        help="with --help or no options, print when and how to use it",
+    )
     return parser
 
 
 def _run(words: list[str]) -> int:
-    """Dispatch the command. Only the command and the runbook's name are parsed here: the rest belongs to the program that runs next."""
+    """Dispatch the command.
+
+    Only the command and the runbook's name are parsed here: the rest belongs to the program that runs next.
+    """
     if words[0] == "help":
         words = ["--help"]
     elif words[0].startswith("runbooks/"):
@@ -163,7 +176,10 @@ def _listed(folder: str) -> str:
 
 
 def _file(folder: str, given: str) -> Path:
-    """Resolve a playbook or runbook. Accepts `site`, `site.yml` and `playbooks/site.yml`, because messages use these forms."""
+    """Resolve a playbook or runbook.
+
+    Accepts `site`, `site.yml` and `playbooks/site.yml`, because messages use these forms.
+    """
     name = given.removeprefix(f"{folder}/").removesuffix(".yml")
     if name in _names(folder):
         return paths.ROOT / folder / f"{name}.yml"
@@ -179,18 +195,26 @@ def _header(runbook: Path) -> str:
     """The runbook's header comment, with its commands rewritten to use this program's name."""
     lines = itertools.takewhile(lambda line: line.startswith("#"), runbook.read_text().splitlines())
     return re.sub(
-        r"(?:ansible-playbook runbooks/|holdfast-deploy run )(\w+)(?:\.yml)?", rf"{NAME} run \1", "\n".join(line[2:] for line in lines)
+        r"(?:ansible-playbook runbooks/|holdfast-deploy run )(\w+)(?:\.yml)?",
+        rf"{NAME} run \1",
+        "\n".join(line[2:] for line in lines),
     )
 
 
 def _check_inventory(arguments: list[str]) -> None:
     named = "ANSIBLE_INVENTORY" in os.environ or any(re.match("--inv|-[^-]*i", word) for word in arguments)
     if not named and not OFFLINE_OPTIONS & set(arguments) and not os.access(paths.SSH_KEY, os.R_OK):
-        raise Problem("no inventory was given, and you have no lab on this machine", f"add -i INVENTORY; {NAME} init FOLDER creates one")
+        raise Problem(
+            "no inventory was given, and you have no lab on this machine",
+            f"add -i INVENTORY; {NAME} init FOLDER creates one",
+        )
 
 
 def _check_quoting(runbook: Path, arguments: list[str]) -> None:
-    """Refuse badly quoted -e values. Ansible would reject stray words and unbalanced quotes before our plugin could explain them."""
+    """Refuse badly quoted -e values.
+
+    Ansible would reject stray words and unbalanced quotes before our plugin could explain them.
+    """
     if (fixed := extra_vars.corrected(arguments)) != arguments:
         cause = "an -e value has spaces or quotes that Ansible would not read as part of it. Nothing was changed"
         raise Problem(cause, f"{NAME} run {runbook.stem} {shlex.join(fixed)}", code=2)

@@ -19,8 +19,13 @@ def port_in_use(address: str, port: int) -> bool:
 
 
 def addresses() -> list[str]:
-    """The host's IPv4 addresses, except loopback. A test bind would prove nothing: ip_nonlocal_bind allows any address."""
-    return sorted(set(re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())))
+    """The host's IPv4 addresses, except loopback.
+
+    A test bind would prove nothing: ip_nonlocal_bind allows any address.
+    """
+    return sorted(
+        set(re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text()))
+    )
 
 
 def facts(address: str, ports: list[int], directory: str) -> dict[str, object]:

@@ -1,7 +1,7 @@
 """`holdfast-deploy site`: deploys an inventory and tests the result, in one command.
 
-It prompts once for host keys and passwords, generates missing secrets, and runs playbooks/site.yml. All hosts are checked before any is
-changed.
+It prompts once for host keys and passwords, generates missing secrets, and runs playbooks/site.yml. All hosts are
+checked before any is changed.
 """
 
 import argparse
@@ -23,7 +23,8 @@ from . import given_secrets, host_checks, host_keys, ssh, ssh_failures
 from .inventory import Inventory, read_inventory
 from .ssh import Seen
 
-#: If any other ANSIBLE_* variable is set, the user is customizing Ansible and gets plain ansible-playbook with its own output.
+#: If any other ANSIBLE_* variable is set, the user is customizing Ansible and gets plain ansible-playbook with its own
+#: output.
 SUPPORTED_VARIABLES = {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_INVENTORY", "ANSIBLE_CONFIG"}
 #: ansible-playbook's exit codes for a failed task, an unreachable host and Ctrl-C.
 FAILED, UNREACHABLE, INTERRUPTED = 2, 4, 99
@@ -40,7 +41,10 @@ Try next:
 
 
 def understood(words: Sequence[str]) -> argparse.Namespace | None:
-    """Parse the arguments. None if other options or ANSIBLE_* variables require running plain ansible-playbook instead."""
+    """Parse the arguments.
+
+    None if other options or ANSIBLE_* variables require running plain ansible-playbook instead.
+    """
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False, exit_on_error=False)
     parser.add_argument("--accept-host-keys", action="store_true")
     parser.add_argument("-i", "--inventory", "--inventory-file", action="append", default=[])
@@ -51,7 +55,10 @@ def understood(words: Sequence[str]) -> argparse.Namespace | None:
         return None
     others += sorted({name for name in os.environ if name.startswith("ANSIBLE_")} - SUPPORTED_VARIABLES)
     if given.accept_host_keys and others:
-        raise Problem(f"--accept-host-keys cannot be combined with {others[0]}", f"run once without {others[0]}; the keys are saved")
+        raise Problem(
+            f"--accept-host-keys cannot be combined with {others[0]}",
+            f"run once without {others[0]}; the keys are saved",
+        )
     return None if others else given
 
 
@@ -76,7 +83,9 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
         print(f"Ansible's output goes to {report.log_path}")
         with report.step("Run playbooks/site.yml") as step:
             arguments = [f"{paths.ROOT}/playbooks/site.yml", *words]
-            step.note = playbook.play(report, step, arguments, retry_command, password, inventory.warnings, env=environment)
+            step.note = playbook.play(
+                report, step, arguments, retry_command, password, inventory.warnings, env=environment
+            )
         with report.step("Write and read through every zone") as step:
             edge, step.note = _smoke_test(inventory, f"{name} health{inventory_options} shows what is wrong")
     except Problem as problem:
@@ -85,12 +94,18 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
     except (KeyboardInterrupt, EOFError):
         print(f"\nInterrupted. To resume, run: {retry_command}")
         return INTERRUPTED
-    if (directory := inventory.vault_file.parents[2]) in inventory.ca_file.parents and (reminder := checkout.reminder(directory)):
+    if (directory := inventory.vault_file.parents[2]) in inventory.ca_file.parents and (
+        reminder := checkout.reminder(directory)
+    ):
         print(f"\n{reminder}")
     token = inventory.tokens_directory / "write"  # operators delete it after handing it out
     print(
         NEXT.format(
-            ca=inventory.ca_file, token=token if token.exists() else inventory.token_file, edge=edge, name=name, where=inventory_options
+            ca=inventory.ca_file,
+            token=token if token.exists() else inventory.token_file,
+            edge=edge,
+            name=name,
+            where=inventory_options,
         )
     )
     return 0
@@ -115,19 +130,32 @@ def _check_hosts(report: Report, inventory: Inventory, accept_keys: bool, retry_
 def _ensure_secrets(
     report: Report, inventory: Inventory, words: Sequence[str], retry_command: str, environment: dict[str, str]
 ) -> dict[str, str]:
-    """Generate any missing secrets and vault password. Returns the environment variable that points to the password file."""
+    """Generate any missing secrets and vault password.
+
+    Returns the environment variable that points to the password file.
+    """
     password = {name: value for name, value in environment.items() if name == "ANSIBLE_VAULT_PASSWORD_FILE"}
     if inventory.lacks_secrets:
         done = subprocess.run([paths.ROOT / "bin/vault-password"], env=environment, capture_output=True, text=True)
         if done.returncode != 0:
             raise Problem(
-                "cannot create the vault password file", "fix the error above, then run the same command again", done.stderr.strip()
+                "cannot create the vault password file",
+                "fix the error above, then run the same command again",
+                done.stderr.strip(),
             )
         password = {"ANSIBLE_VAULT_PASSWORD_FILE": done.stdout.strip()}
-    if password and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ and (inventory.vault_file.exists() or inventory.lacks_secrets):
+    if (
+        password
+        and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ
+        and (inventory.vault_file.exists() or inventory.lacks_secrets)
+    ):
         print(f"The vault password is in {password['ANSIBLE_VAULT_PASSWORD_FILE']}. Back it up off this machine.")
     if inventory.lacks_secrets:
-        given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(given_secrets.ask(inventory.backup_keys_missing + inventory.alert_keys_missing))}
+        given = {
+            "HOLDFAST_GIVEN_SECRETS": json.dumps(
+                given_secrets.ask(inventory.backup_keys_missing + inventory.alert_keys_missing)
+            )
+        }
         with report.step("Generate the secrets") as step:
             arguments, env = [f"{paths.ROOT}/playbooks/secrets.yml", *words], environment | password | given
             playbook.play(report, step, arguments, retry_command, warned=inventory.warnings, env=env)
@@ -140,7 +168,9 @@ def _check_requirements(inventory: Inventory, probes: list[Seen], retry_command:
     password = ""
     if need_password := [host for host in probes if host.wants_password]:
         if sys.stdin.isatty():
-            password = getpass.getpass(f"sudo password for {', '.join(host.connection.name for host in need_password)}: ")
+            password = getpass.getpass(
+                f"sudo password for {', '.join(host.connection.name for host in need_password)}: "
+            )
             tried = ssh.try_password(need_password, password)
         else:
             fix = "run this in a terminal, or set ansible_become_password in the inventory's vault"
@@ -148,7 +178,11 @@ def _check_requirements(inventory: Inventory, probes: list[Seen], retry_command:
         probes = [host for host in probes if not host.wants_password] + tried
     failed = [host for host in probes if host.wrong]
     running = any(host.used for host in probes)
-    unmet = ([] if running else inventory.problems) + host_checks.check_hosts(probes, inventory.needs) + list(_missing_access(inventory))
+    unmet = (
+        ([] if running else inventory.problems)
+        + host_checks.check_hosts(probes, inventory.needs)
+        + list(_missing_access(inventory))
+    )
     rows = sorted([*unmet, *((host.connection.name, host.wrong, host.fix) for host in failed)])
     if not rows:
         return password
@@ -185,7 +219,10 @@ def _trust_host_keys(probes: list[Seen], accept: bool) -> list[Seen]:
         print(_table([(key.host, *key.fingerprint) for key in new]))
         print("To verify a fingerprint, run on the host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
         where = ", ".join(sorted({str(key.file) for key in new}))
-        if not accept and input(f"Trust these keys and add them to {where}? (yes/no) ").strip().lower() not in ("y", "yes"):
+        if not accept and input(f"Trust these keys and add them to {where}? (yes/no) ").strip().lower() not in (
+            "y",
+            "yes",
+        ):
             new = []
         host_keys.save(new)
     accepted = {key.host for key in new}
@@ -197,18 +234,25 @@ def _trust_host_keys(probes: list[Seen], accept: bool) -> list[Seen]:
         if host.connection not in found:
             return host
         by_hand = f"log in once manually, and to the jump host if there is one: ssh {host.connection.address}"
-        return replace(host, fix="answer yes at the prompt, or add --accept-host-keys" if found[host.connection] else by_hand)
+        return replace(
+            host, fix="answer yes at the prompt, or add --accept-host-keys" if found[host.connection] else by_hand
+        )
 
     return [updated(host) for host in probes]
 
 
 def _table(rows: Sequence[tuple[str, ...]]) -> str:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return "\n".join("  ".join(text.ljust(width) for text, width in zip(row, widths, strict=True)).rstrip() for row in rows)
+    return "\n".join(
+        "  ".join(text.ljust(width) for text, width in zip(row, widths, strict=True)).rstrip() for row in rows
+    )
 
 
 def _smoke_test(inventory: Inventory, fix: str) -> tuple[str, str]:
-    """Write and read a key through every edge of the active region. Returns an edge's URL and a note for the progress line."""
+    """Write and read a key through every edge of the active region.
+
+    Returns an edge's URL and a note for the progress line.
+    """
     client = replace(inventory.client, fix=fix)
     active = inventory.active_at_first
     if not inventory.token_file.exists() or not inventory.ca_file.exists():

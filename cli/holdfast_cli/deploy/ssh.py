@@ -15,8 +15,8 @@ from . import ssh_failures
 
 #: Timeouts for connecting, and for the whole command.
 CONNECT_TIMEOUT_SECONDS, COMMAND_TIMEOUT_SECONDS = 10, 40
-#: The probe, which runs under sh whatever the login shell is. It detects a host with data by a node's `role` file, which is visible without
-#: root.
+#: The probe, which runs under sh whatever the login shell is. It detects a host with data by a node's `role` file,
+#: which is visible without root.
 PROBE_SCRIPT = """. /etc/os-release; echo "system ${ID:-unknown} ${VERSION_ID:-}"
 command -v python3 > /dev/null && echo python
 ls /etc/holdfast/redis/*/role > /dev/null 2>&1 && echo used
@@ -40,7 +40,10 @@ class Way:
     checks_key: bool  # the inventory may turn Ansible's host key checking off
 
     def ssh(self, *options: str) -> list[str]:
-        """The ssh command without its target. Our options precede the inventory's, because ssh uses the first value of each."""
+        """The ssh command without its target.
+
+        Our options precede the inventory's, because ssh uses the first value of each.
+        """
         checking = f"StrictHostKeyChecking={'yes' if self.checks_key else 'no'}"
         given = [f"-o{option}" for option in ("LogLevel=ERROR", "BatchMode=yes", *options, checking)]
         given += ["-p", str(self.port)] if self.port else []
@@ -75,20 +78,34 @@ def _probe(connection: Way) -> Seen:
         return Seen(connection)
     code, stdout, stderr = run(connection, "sh", PROBE_SCRIPT)
     if code == 255:
-        return Seen(connection, *ssh_failures.explain(connection.ssh(), connection.name, connection.address, stderr), unreachable=True)
+        return Seen(
+            connection,
+            *ssh_failures.explain(connection.ssh(), connection.name, connection.address, stderr),
+            unreachable=True,
+        )
     if "system " not in stdout:
         cause = f"cannot run commands as {connection.user or 'the SSH user'}: {ssh_failures.summary(stdout + stderr)}"
-        return Seen(connection, cause, "set ansible_user to a user with a shell and a password that has not expired", unreachable=True)
+        return Seen(
+            connection,
+            cause,
+            "set ansible_user to a user with a shell and a password that has not expired",
+            unreachable=True,
+        )
     lines = stdout.splitlines()
     system = next(line.removeprefix("system ") for line in lines if line.startswith("system "))
     flags: dict[str, Any] = {"used": "used" in lines, "new": "new" in lines and "python" in lines}
     if not re.match(r"debian 13\b", system):
-        return Seen(connection, f"runs {system.strip()}", "install Debian 13, or remove the host from the inventory", **flags)
+        return Seen(
+            connection, f"runs {system.strip()}", "install Debian 13, or remove the host from the inventory", **flags
+        )
     if "python" not in lines:
         return Seen(connection, "has no Python", "as root on the host: apt-get install python3", **flags)
     if "root" not in lines and "sudo" not in lines:
         return Seen(
-            connection, f"{connection.user or 'the SSH user'} cannot become root", "install sudo, and allow that user in sudoers", **flags
+            connection,
+            f"{connection.user or 'the SSH user'} cannot become root",
+            "install sudo, and allow that user in sudoers",
+            **flags,
         )
     return Seen(connection, wants_password="root" not in lines and connection.by_sudo, **flags)
 
@@ -108,7 +125,9 @@ def run(connection: Way, command: str, stdin: str) -> tuple[int, str, str]:
     except subprocess.TimeoutExpired:
         return 255, "", f"no answer within {COMMAND_TIMEOUT_SECONDS} s"
     except OSError as error:
-        raise Problem(f"cannot run ssh: {error.strerror}", "check that the OpenSSH client is installed and on PATH") from None
+        raise Problem(
+            f"cannot run ssh: {error.strerror}", "check that the OpenSSH client is installed and on PATH"
+        ) from None
     return done.returncode, done.stdout, done.stderr
 
 
@@ -120,11 +139,19 @@ def try_password(probes: Sequence[Seen], password: str) -> list[Seen]:
         if code == 0:
             return probe
         if code == 255:
-            cause, fix = ssh_failures.explain(probe.connection.ssh(), probe.connection.name, probe.connection.address, stderr)
+            cause, fix = ssh_failures.explain(
+                probe.connection.ssh(), probe.connection.name, probe.connection.address, stderr
+            )
         elif re.search("incorrect password|try again", stderr, re.I):
-            cause, fix = "rejected the sudo password", "type it again, or set the host's ansible_become_password in the vault"
+            cause, fix = (
+                "rejected the sudo password",
+                "type it again, or set the host's ansible_become_password in the vault",
+            )
         else:
-            cause, fix = f"sudo failed: {ssh_failures.summary(stderr)}", "check the user's account and sudoers entry on the host"
+            cause, fix = (
+                f"sudo failed: {ssh_failures.summary(stderr)}",
+                "check the user's account and sudoers entry on the host",
+            )
         return replace(probe, wrong=cause, fix=fix)
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:

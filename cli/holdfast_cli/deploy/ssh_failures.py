@@ -1,4 +1,6 @@
-"""Diagnoses a failed SSH login and suggests a fix, from ssh's error message, its effective configuration and the key file."""
+"""Diagnoses a failed SSH login and suggests a fix, from ssh's error message, its effective configuration and the key
+file.
+"""
 
 import os
 import re
@@ -10,7 +12,9 @@ from pathlib import Path
 UNKNOWN = "unknown SSH host key"
 #: The settings of a `Host` block that affect whether a login succeeds.
 ROUTE = ("hostname", "port", "user", "proxyjump", "proxycommand", "identityfile", "certificatefile", "identityagent")
-NO_ANSWER = re.compile("Connection (refused|timed out)|No route to host|Network is unreachable|Could not resolve|no answer within")
+NO_ANSWER = re.compile(
+    "Connection (refused|timed out)|No route to host|Network is unreachable|Could not resolve|no answer within"
+)
 
 
 def settings(ssh: Sequence[str], target: str) -> dict[str, list[str]]:
@@ -23,19 +27,30 @@ def settings(ssh: Sequence[str], target: str) -> dict[str, list[str]]:
 
 
 def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[str, str]:
-    """Diagnose a failed login, and return (cause, fix). `ssh` is the command without its target, and `errors` its stderr."""
+    """Diagnose a failed login, and return (cause, fix).
+
+    `ssh` is the command without its target, and `errors` its stderr.
+    """
     used = settings(ssh, address)
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
         forget = re.search("ssh-keygen -f .*", errors)  # Debian's ssh prints the complete command
-        return "its SSH host key has changed", f"only if it was reinstalled: {forget[0] if forget else 'remove the old key'}"
+        return (
+            "its SSH host key has changed",
+            f"only if it was reinstalled: {forget[0] if forget else 'remove the old key'}",
+        )
     if "host key is known for" in errors:
         if used.get("userknownhostsfile", [""])[0].split(" ")[0] in ("/dev/null", "none"):
-            fix = "remove that setting for these hosts, or set ansible_ssh_common_args: -o UserKnownHostsFile=~/.ssh/known_hosts"
+            fix = (
+                "remove that setting for these hosts, or set ansible_ssh_common_args: "
+                "-o UserKnownHostsFile=~/.ssh/known_hosts"
+            )
             return "its host key cannot be saved: your SSH configuration discards it (UserKnownHostsFile)", fix
         return UNKNOWN, "answer yes in a terminal, or add --accept-host-keys"
     reason = summary(errors)
     if unused := _only_for_name(used, settings(ssh, name), name):
-        cause = f"your SSH configuration sets {', '.join(unused)} for {name}, but Ansible connects to {address}: {reason}"
+        cause = (
+            f"your SSH configuration sets {', '.join(unused)} for {name}, but Ansible connects to {address}: {reason}"
+        )
         return cause, f"add the address to that block of ~/.ssh/config: Host {name} {address}"
     if "Too many authentication failures" in errors:
         fix = "set ansible_ssh_private_key_file to the right key, and ansible_ssh_common_args: -o IdentitiesOnly=yes"
@@ -43,7 +58,10 @@ def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[s
     if denied := re.search(r"Permission denied \((.*)\)", errors):
         return _login_refused(used, address, reason, denied[1])
     if NO_ANSWER.search(errors) and not used.keys() & {"proxyjump", "proxycommand"}:
-        return f"does not answer: {reason}", f"start it, or correct its ansible_host ({address}) or ansible_port in the inventory"
+        return (
+            f"does not answer: {reason}",
+            f"start it, or correct its ansible_host ({address}) or ansible_port in the inventory",
+        )
     return f"ssh failed: {reason}", f"for details, run {shlex.join([*ssh, '-v', address, 'true'])}"
 
 
@@ -57,7 +75,9 @@ def _only_for_name(used: dict[str, list[str]], named: dict[str, list[str]], name
     """Settings that `ssh NAME` would have, and `ssh ADDRESS` does not."""
     if named.get("hostname") == [name.lower()]:  # no HostName: ssh would look the name up
         named = named | {"hostname": used.get("hostname", [])}
-    return [setting for setting in ROUTE if named.get(setting) and not set(named[setting]) <= set(used.get(setting, []))]
+    return [
+        setting for setting in ROUTE if named.get(setting) and not set(named[setting]) <= set(used.get(setting, []))
+    ]
 
 
 def _login_refused(used: dict[str, list[str]], address: str, reason: str, methods: str) -> tuple[str, str]:
@@ -71,8 +91,13 @@ def _login_refused(used: dict[str, list[str]], address: str, reason: str, method
         if problem := _unusable(key, in_agent.stdout):
             return problem
     if not keys and in_agent.returncode != 0:
-        return "ssh has no key to offer: no key file, and none in an agent", "ssh-add your key, or correct ansible_ssh_private_key_file"
-    copy = shlex.join(["ssh-copy-id", *(["-i", str(keys[0])] if keys else []), "-p", used.get("port", ["22"])[0], login])
+        return (
+            "ssh has no key to offer: no key file, and none in an agent",
+            "ssh-add your key, or correct ansible_ssh_private_key_file",
+        )
+    copy = shlex.join(
+        ["ssh-copy-id", *(["-i", str(keys[0])] if keys else []), "-p", used.get("port", ["22"])[0], login]
+    )
     return f"rejected the login: {reason}", f"check ansible_user, or authorize your key there: {copy}"
 
 
@@ -83,7 +108,9 @@ def _unusable(key: Path, in_agent: str) -> tuple[str, str] | None:
         return f"{key} cannot be read", "run this as the owner of the key"
     read = _run("ssh-keygen", "-y", "-P", "", "-f", str(key))
     fingerprint = _run("ssh-keygen", "-lf", str(key)).stdout.split()[1:2]
-    if read.returncode == 0 or (fingerprint and fingerprint[0] in _run("ssh-keygen", "-lf", "-", given=in_agent).stdout):
+    if read.returncode == 0 or (
+        fingerprint and fingerprint[0] in _run("ssh-keygen", "-lf", "-", given=in_agent).stdout
+    ):
         return None
     if key.suffix == ".pub":
         return f"the SSH agent does not hold the private key of {key}", "ssh-add that private key"
@@ -91,8 +118,13 @@ def _unusable(key: Path, in_agent: str) -> tuple[str, str] | None:
         return f"ssh ignores {key}, because others can read it", f"chmod 600 {quoted}"
     if "passphrase" in read.stderr:
         return f"{key} has a passphrase, and is not in an SSH agent", f"ssh-add {quoted}"
-    return f"ssh cannot load {key}: {summary(read.stderr)}", "correct ansible_ssh_private_key_file; the file needs Unix line endings"
+    return (
+        f"ssh cannot load {key}: {summary(read.stderr)}",
+        "correct ansible_ssh_private_key_file; the file needs Unix line endings",
+    )
 
 
 def _run(*command: str, given: str = "") -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, input=given, capture_output=True, text=True, errors="replace", start_new_session=True)
+    return subprocess.run(
+        command, input=given, capture_output=True, text=True, errors="replace", start_new_session=True
+    )

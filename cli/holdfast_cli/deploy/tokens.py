@@ -1,4 +1,6 @@
-"""`holdfast-deploy token`: add, list and revoke client tokens in an inventory. No host is contacted; `tokens` deploys the change.
+"""`holdfast-deploy token`: add, list and revoke client tokens in an inventory.
+
+No host is contacted; `tokens` deploys the change.
 
 Runs in Holdfast's Python environment with app/src on its path, so that the service's own code validates the tokens.
 """
@@ -36,7 +38,10 @@ Entry = dict[str, Any]
 OLD = ".old"
 #: Valid prefixes that were probably meant as something else.
 DOUBTFUL_PREFIXES = [
-    (r"^\w+://|^/|^v1/(kv|tfstate)/", "A prefix is the start of a key, which follows /v1/kv/ or /v1/tfstate/ in a URL."),
+    (
+        r"^\w+://|^/|^v1/(kv|tfstate)/",
+        "A prefix is the start of a key, which follows /v1/kv/ or /v1/tfstate/ in a URL.",
+    ),
     (r"[,;|\s]", "For several prefixes, repeat --prefix."),
     (r"""^[\^"'\[]|[*?]|%[0-9A-Fa-f]{2}""", "Write it without patterns, quotes and URL encoding."),
 ]
@@ -46,8 +51,8 @@ DOUBTFUL_PREFIXES = [
 class Tokens:
     """An inventory's client tokens, and where they are stored.
 
-    `entries` are the tokens that would be deployed. `store` is a vault with the variable `name`, or a directory with a JSON file of that
-    name.
+    `entries` are the tokens that would be deployed. `store` is a vault with the variable `name`, or a directory with a
+    JSON file of that name.
     """
 
     entries: list[Entry]
@@ -67,13 +72,18 @@ class Tokens:
 
 
 def main(command: str, arguments: Sequence[str]) -> int:
-    """Run `token`. `command` is the program name to show in messages. Standard output gets only the new token or the list."""
+    """Run `token`.
+
+    `command` is the program name to show in messages. Standard output gets only the new token or the list.
+    """
     given, output = _parser(command).parse_args(arguments), sys.stdout
     options = ["-i", given.inventory]
     deploy = f"{command} tokens {shlex.join(options + vault_options.as_arguments(given))}"
 
     def run() -> int:
-        tokens = _read(options, command, keys.from_options(given.vault_id, given.vault_password_file, given.ask_vault_pass))
+        tokens = _read(
+            options, command, keys.from_options(given.vault_id, given.vault_password_file, given.ask_vault_pass)
+        )
         _warn_of_returned(tokens, given)
         if given.action == "list":
             print(_listing(tokens), file=output)
@@ -91,7 +101,9 @@ def main(command: str, arguments: Sequence[str]) -> int:
 
 
 def _parser(command: str) -> argparse.ArgumentParser:
-    parser = Parser(f"{command} token", description="Add, list and revoke client tokens. The tokens playbook deploys the change.")
+    parser = Parser(
+        f"{command} token", description="Add, list and revoke client tokens. The tokens playbook deploys the change."
+    )
     actions = parser.add_subparsers(dest="action", required=True)
     add = actions.add_parser("add", help="create a token and print it, once")
     actions.add_parser("list", help="show each token's name, role, rate limit and prefixes")
@@ -102,8 +114,13 @@ def _parser(command: str) -> argparse.ArgumentParser:
         each.add_argument("-i", "--inventory", required=True)
         vault_options.add_to(each)
     add.add_argument("--role", required=True, choices=ROLES, help="write includes read, and admin includes both")
-    add.add_argument("--prefix", action="append", help="allow only keys that start with this; may be repeated. Default: all keys")
-    add.add_argument("--rate-limit", help="such as '10000 per minute' or unlimited. Default: app_token_rate_limits, else app_rate_limits")
+    add.add_argument(
+        "--prefix", action="append", help="allow only keys that start with this; may be repeated. Default: all keys"
+    )
+    add.add_argument(
+        "--rate-limit",
+        help="such as '10000 per minute' or unlimited. Default: app_token_rate_limits, else app_rate_limits",
+    )
     return parser
 
 
@@ -112,7 +129,9 @@ def _read(options: list[str], command: str, passwords: list[keys.Key]) -> Tokens
     if found is None:
         raise Problem("the inventory cannot be read", f"{command} preflight {shlex.join(options)} shows why")
     if not found["entries"]:
-        raise Problem("the inventory has no tokens yet", f"generate the first ones with {command} site {shlex.join(options)}")
+        raise Problem(
+            "the inventory has no tokens yet", f"generate the first ones with {command} site {shlex.join(options)}"
+        )
     inventory = Path(found["inventory"])
     if inventory.resolve() == paths.DEPLOYMENT.resolve():
         passwords = [*passwords, keys.from_file(str(paths.VAULT_PASSWORD))]
@@ -121,13 +140,22 @@ def _read(options: list[str], command: str, passwords: list[keys.Key]) -> Tokens
     try:
         parse_tokens(json.dumps(tokens.entries))
     except SettingsError as error:
-        raise Problem(f"the inventory's tokens are invalid: {error}", f"correct {tokens.name}: ansible-vault edit {tokens.file}") from None
+        raise Problem(
+            f"the inventory's tokens are invalid: {error}", f"correct {tokens.name}: ansible-vault edit {tokens.file}"
+        ) from None
     return tokens
 
 
 def _warn_of_returned(tokens: Tokens, given: argparse.Namespace) -> None:
-    """Warn about revoked tokens that have reappeared. This is not an error, because these commands are how the vault is repaired."""
-    entries = [entry for entry in tokens.entries if given.action != "revoke" or entry["name"] not in (given.name, given.name + OLD)]
+    """Warn about revoked tokens that have reappeared.
+
+    This is not an error, because these commands are how the vault is repaired.
+    """
+    entries = [
+        entry
+        for entry in tokens.entries
+        if given.action != "revoke" or entry["name"] not in (given.name, given.name + OLD)
+    ]
     revoked = revocations.from_history(tokens.store, tokens.name, tokens.passwords)
     try:
         revocations.check(entries, revoked, tokens.reinstated, given.inventory)
@@ -147,19 +175,34 @@ def _listing(tokens: Tokens) -> str:
 
 def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command: str) -> str:
     if any(entry["name"] == given.name for entry in tokens.entries):
-        raise Problem(f"there is already a token named {given.name}", "choose another name, or revoke that token first", code=2)
+        raise Problem(
+            f"there is already a token named {given.name}", "choose another name, or revoke that token first", code=2
+        )
     if given.name.endswith(OLD):
         raise Problem(f"rotate_secrets deletes tokens whose names end in {OLD}", "choose another name", code=2)
     for prefix in given.prefix or []:
         if re.search(r"\{[{%#]", prefix):
-            raise Problem(f"Ansible would read the prefix {prefix} as a template", "choose a prefix without {{, {% and {#", code=2)
+            raise Problem(
+                f"Ansible would read the prefix {prefix} as a template", "choose a prefix without {{, {% and {#", code=2
+            )
         if prefix.endswith("*"):
-            raise Problem(f"the prefix {prefix} is not a pattern, and would allow only keys with that *", "leave out the *", code=2)
+            raise Problem(
+                f"the prefix {prefix} is not a pattern, and would allow only keys with that *",
+                "leave out the *",
+                code=2,
+            )
         if doubt := next((text for pattern, text in DOUBTFUL_PREFIXES if re.search(pattern, prefix)), ""):
             print(f"WARNING: the prefix {prefix!r} is taken literally. To change it, revoke the token. {doubt}")
     token = secrets.token_hex(32)
-    entry = {"name": given.name, "role": given.role, "sha256": token_hash(token), "prefixes": given.prefix, "rate_limit": given.rate_limit}
-    entry = {field: value for field, value in entry.items() if value is not None}  # older images refuse an unknown field
+    entry = {
+        "name": given.name,
+        "role": given.role,
+        "sha256": token_hash(token),
+        "prefixes": given.prefix,
+        "rate_limit": given.rate_limit,
+    }
+    # older images refuse an unknown field
+    entry = {field: value for field, value in entry.items() if value is not None}
     try:
         parse_tokens(json.dumps([entry]))
     except SettingsError as error:
@@ -172,9 +215,14 @@ def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command:
 def _revoke(tokens: Tokens, name: str, options: list[str], command: str) -> None:
     removed = {number: entry for number, entry in enumerate(tokens.entries) if entry["name"] in (name, name + OLD)}
     if not removed:
-        raise Problem(f"there is no token named {name}", f"{command} token list {shlex.join(options)} shows the names", code=2)
+        raise Problem(
+            f"there is no token named {name}", f"{command} token list {shlex.join(options)} shows the names", code=2
+        )
     if any(map(tokens.is_for_runbooks, removed.values())):
-        rotate = f"{command} run rotate_secrets {shlex.join(options)} -e only=tokens -e stage=use -e 'reason=\"replace a token\"'"
+        rotate = (
+            f"{command} run rotate_secrets {shlex.join(options)} -e only=tokens -e stage=use -e 'reason=\"replace a "
+            "token\"'"
+        )
         raise Problem(f"runbooks test the service with the token {name}", f"replace it instead: {rotate}", code=2)
     roles_left = {entry["role"] for number, entry in enumerate(tokens.entries) if number not in removed}
     for role in {entry["role"] for entry in removed.values()} - roles_left:
@@ -200,7 +248,9 @@ def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], option
                 raise not_there
             vault.write(after, keep_plain=True)
         try:
-            if (evaluate("tokens_found", ["tokens"], options, dict(os.environ), tokens.passwords) or {}).get("entries") != wanted:
+            if (evaluate("tokens_found", ["tokens"], options, dict(os.environ), tokens.passwords) or {}).get(
+                "entries"
+            ) != wanted:
                 raise not_there
         except BaseException:
             write_atomically(tokens.file, before, mode)
@@ -208,12 +258,17 @@ def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], option
     except (FileNotFoundError, IndexError, yaml.YAMLError):
         raise not_there from None
     except OSError as error:
-        raise Problem(f"cannot update {tokens.file}: {error.strerror}", "fix that, then run the command again") from None
+        raise Problem(
+            f"cannot update {tokens.file}: {error.strerror}", "fix that, then run the command again"
+        ) from None
 
 
 def _edited_directory(tokens: Tokens, wanted: list[Entry]) -> str:
-    if (tokens.store / "rotation.json").exists():  # the rotation's next stage would overwrite our edit from rotation.json
-        raise Problem("a rotation of secrets is in progress. Nothing was changed", "finish it with rotate_secrets -e stage=drop")
+    # the rotation's next stage would overwrite our edit from rotation.json
+    if (tokens.store / "rotation.json").exists():
+        raise Problem(
+            "a rotation of secrets is in progress. Nothing was changed", "finish it with rotate_secrets -e stage=drop"
+        )
     return json.dumps(wanted, indent=1)
 
 

@@ -13,9 +13,17 @@ from typing import NamedTuple
 
 from holdfast_ops import paths
 
-#: Health findings that do not stop upkeep: it resolves them itself, they are reminders of other routine work, or their cause is outside
-#: Holdfast.
-ROUTINE = ["AcmeOrderFails", "Certificate*", "DrillOverdue", "ImageUpdatesPending", "LogForwardingFails", "RebootPending", "UpkeepOverdue"]
+#: Health findings that do not stop upkeep: it resolves them itself, they are reminders of other routine work, or their
+#: cause is outside Holdfast.
+ROUTINE = [
+    "AcmeOrderFails",
+    "Certificate*",
+    "DrillOverdue",
+    "ImageUpdatesPending",
+    "LogForwardingFails",
+    "RebootPending",
+    "UpkeepOverdue",
+]
 
 
 class Step(NamedTuple):
@@ -26,13 +34,30 @@ class Step(NamedTuple):
 
 
 STEPS = [
-    Step("Check health", ["health", "-e", json.dumps({"health_ignored": ROUTINE})], 3, "The system is not healthy. Nothing was changed."),
-    Step("Rebuild outdated images", ["images", "-e", "images_refresh=true"], 4, "The running containers are unchanged."),
-    Step("Roll out", ["run", "deploy", "-e", 'reason="scheduled upkeep"'], 5, "The runbook's summary says whether it rolled back."),
+    Step(
+        "Check health",
+        ["health", "-e", json.dumps({"health_ignored": ROUTINE})],
+        3,
+        "The system is not healthy. Nothing was changed.",
+    ),
+    Step(
+        "Rebuild outdated images", ["images", "-e", "images_refresh=true"], 4, "The running containers are unchanged."
+    ),
+    Step(
+        "Roll out",
+        ["run", "deploy", "-e", 'reason="scheduled upkeep"'],
+        5,
+        "The runbook's summary says whether it rolled back.",
+    ),
     Step("Apply the inventory", ["site"], 6, "Hosts may be partly updated."),
     Step("Remove superseded images", ["prune_images"], 6, "The updates are deployed."),
     Step("Run the checklist", ["verify"], 7, "The updates are deployed, but the checklist has failed."),
-    Step("Record the success", ["monitoring", "--tags", "upkeep", "-e", "upkeep_succeeded=true"], 6, "The updates are deployed."),
+    Step(
+        "Record the success",
+        ["monitoring", "--tags", "upkeep", "-e", "upkeep_succeeded=true"],
+        6,
+        "The updates are deployed.",
+    ),
 ]
 ABOUT = """Routine maintenance for a scheduler. It never prompts, and stops at the first step that fails.
 Afterwards, commit and push the inventory, whatever the exit code."""
@@ -43,7 +68,9 @@ def main(arguments: list[str], name: str) -> int:
     steps = "\n".join(f"  {step.exit_code}  {step.title}" for step in STEPS)
     epilog = f"steps, with the exit code if they fail:\n{steps}"
     formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser(f"{name} upkeep", description=ABOUT, epilog=epilog, formatter_class=formatter, allow_abbrev=False)
+    parser = argparse.ArgumentParser(
+        f"{name} upkeep", description=ABOUT, epilog=epilog, formatter_class=formatter, allow_abbrev=False
+    )
     parser.add_argument("-i", "--inventory", action="append", required=True)
     parser.add_argument("-e", "--extra-vars", action="append", metavar="NAME=VALUE", help="passed to every step")
     parser.parse_args(arguments)
@@ -56,7 +83,10 @@ def main(arguments: list[str], name: str) -> int:
             print(f"\nUpkeep was interrupted at '{step.title}'. To resume, run: {name} upkeep {shlex.join(arguments)}")
             return 128 + received
         if code != 0:
-            print(f"\nUpkeep stopped at '{step.title}'. {step.failure}\nFix the cause above. To repeat this step alone, run: {typed}")
+            print(
+                f"\nUpkeep stopped at '{step.title}'. {step.failure}\n"
+                f"Fix the cause above. To repeat this step alone, run: {typed}"
+            )
             return step.exit_code
     print("\nUpkeep succeeded. Commit and push the inventory if it has changed.")
     return 0

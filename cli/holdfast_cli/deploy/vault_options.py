@@ -12,4 +12,8 @@ def add_to(parser: argparse.ArgumentParser) -> None:
 
 def as_arguments(given: argparse.Namespace) -> list[str]:
     files = [f"--vault-password-file={file}" for file in given.vault_password_file]
-    return [f"--vault-id={source}" for source in given.vault_id] + files + ["--ask-vault-pass"] * bool(given.ask_vault_pass)
+    return (
+        [f"--vault-id={source}" for source in given.vault_id]
+        + files
+        + ["--ask-vault-pass"] * bool(given.ask_vault_pass)
+    )

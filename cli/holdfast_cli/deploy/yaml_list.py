@@ -1,4 +1,7 @@
-"""Adds and removes items of a list in a YAML file that people also edit. Comments and `!vault` values stay as they are."""
+"""Adds and removes items of a list in a YAML file that people also edit.
+
+Comments and `!vault` values stay as they are.
+"""
 
 import json
 from collections.abc import Collection, Mapping, Sequence
@@ -19,7 +22,11 @@ def edited(text: str, variable: str, removed: Collection[int], added: Sequence[M
         return None
     new = [json.dumps(item, ensure_ascii=False) for item in added]
     if listed.flow_style:
-        kept = [text[item.start_mark.index : item.end_mark.index] for number, item in enumerate(listed.value) if number not in removed]
+        kept = [
+            text[item.start_mark.index : item.end_mark.index]
+            for number, item in enumerate(listed.value)
+            if number not in removed
+        ]
         return f"{text[: listed.start_mark.index]}[{', '.join(kept + new)}]{text[listed.end_mark.index :]}"
 
     lines = text.split("\n")

@@ -1,7 +1,7 @@
 """Maps changed files to the proof groups that they affect.
 
-A test file affects the groups that run or import it. For product code, AREAS lists the groups most likely to catch a bug that the gate
-misses. Any other file affects every group.
+A test file affects the groups that run or import it. For product code, AREAS lists the groups most likely to catch a
+bug that the gate misses. Any other file affects every group.
 """
 
 import functools
@@ -20,31 +20,59 @@ from .commands import ROLE_SCENARIOS
 from .proofs import GROUPS
 
 APP, CLI, LIB = "app/src/holdfast", "cli/holdfast_cli", "lib/holdfast_ops"
-#: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches slashes. A file affects
-#: the groups of every row that it matches.
+#: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches
+#: slashes. A file affects the groups of every row that it matches.
 AREAS = {
     "*.md docs mkdocs.yml LICENSE .* app/tests/unit tests/policy tests/lint": "",
-    "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
+    (
+        "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration "
+        "app/tests/simulation"
+    ): "service",
     "roles playbooks runbooks plugins inventories cli lib bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
     f"client {APP}/server/waiters.py {APP}/nodes/lua/cp_hint.lua": "locks",
-    "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
-    f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip upgrade_armed switch restore_region",
+    (
+        "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss "
+        "roles/firewall"
+    ): "zone_loss",
+    (f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py"): (
+        "upgrade upgrade_pip upgrade_armed switch restore_region"
+    ),
     f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",
-    f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
-    f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py": "failover distance",
-    f"{APP}/backup roles/backup roles/restore* runbooks/restore_* playbooks/backup.yml": "backup restore_node restore_region",
-    f"{APP}/compare {APP}/repair {APP}/slow roles/slow runbooks/heal_data.yml runbooks/find_slow.yml runbooks/open_region.yml": "repair",
-    f"{APP}/health {APP}/telemetry roles/monitoring roles/exporters playbooks/health.yml": "monitoring node_faults other_faults",
+    (
+        f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml"
+    ): "failover second_faults switchover",
+    (
+        f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py"
+    ): "failover distance",
+    (
+        f"{APP}/backup roles/backup roles/restore* runbooks/restore_* playbooks/backup.yml"
+    ): "backup restore_node restore_region",
+    (
+        f"{APP}/compare {APP}/repair {APP}/slow roles/slow runbooks/heal_data.yml runbooks/find_slow.yml "
+        "runbooks/open_region.yml"
+    ): "repair",
+    (
+        f"{APP}/health {APP}/telemetry roles/monitoring roles/exporters playbooks/health.yml"
+    ): "monitoring node_faults other_faults",
     f"{APP}/server {CLI}/deploy/tokens.py playbooks/tokens.yml roles/app": "tokens",
     f"{APP}/health roles/network": "links",
-    f"{CLI}/deploy {LIB}/inventory {LIB}/vault {LIB}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
+    (
+        f"{CLI}/deploy {LIB}/inventory {LIB}/vault {LIB}/checkout.py playbooks roles/baseline roles/docker_engine"
+    ): "install team",
     f"{CLI}/lab {LIB}/lab {LIB}/topology.py {LIB}/filters.py lib/bootstrap.py plugins": "newest",
-    f"{LIB}/rollout roles/_common roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
-    f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness": "upgrade_armed",
+    (
+        f"{LIB}/rollout roles/_common roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml"
+    ): "versions upgrade_pip",
+    (
+        f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness"
+    ): "upgrade_armed",
     "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
-    f"{LIB}/changes roles/safeguards roles/firewall playbooks/tasks playbooks/hosts.yml playbooks/zones.yml *_lock.*": "mistakes",
+    (
+        f"{LIB}/changes roles/safeguards roles/firewall playbooks/tasks playbooks/hosts.yml playbooks/zones.yml "
+        "*_lock.*"
+    ): "mistakes",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
     + " molecule/shared molecule/tests/roles molecule/tests/conftest.py .config/molecule *role_host.py": "roles",
     f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",
@@ -66,7 +94,9 @@ AREAS = {
     "roles/acme": "acme",
     f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
     f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",
-    f"{LIB}/redis_nodes.py {LIB}/results.py roles/redis_node roles/_common/library/redis_node_facts.py": "node_faults restore_node",
+    (
+        f"{LIB}/redis_nodes.py {LIB}/results.py roles/redis_node roles/_common/library/redis_node_facts.py"
+    ): "node_faults restore_node",
     "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": "change_zones replace_host",
     f"{LIB}/topology.py roles/network roles/firewall": "cloud",
     f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "recover",
@@ -85,7 +115,9 @@ def matches(file: str, pattern: str) -> bool:
 @functools.cache
 def _imported_helpers(file: Path) -> list[Path]:
     modules = []
-    for module, names in re.findall(r"^from ((?:app\.)?tests[\w.]*) import (\([^)]*|.*)", file.read_text(), re.MULTILINE):
+    for module, names in re.findall(
+        r"^from ((?:app\.)?tests[\w.]*) import (\([^)]*|.*)", file.read_text(), re.MULTILINE
+    ):
         modules += [module, f"{module}.__init__", *(f"{module}.{name}" for name in re.findall(r"\w+", names))]
     return [path for module in modules if (path := paths.ROOT / f"{module.replace('.', '/')}.py").exists()]
 
@@ -102,7 +134,9 @@ def _test_files(group: str) -> frozenset[str]:
     """The files that the group's commands name, their conftest.py files, and the helpers and scripts that those use."""
     named = [paths.ROOT / word for command in GROUPS[group].commands for word in command if TESTS.match(word)]
     pending = [file for path in named for file in (path, *path.rglob("*"))]
-    pending += [parent / "conftest.py" for path in named for parent in path.parents if parent.is_relative_to(paths.ROOT)]
+    pending += [
+        parent / "conftest.py" for path in named for parent in path.parents if parent.is_relative_to(paths.ROOT)
+    ]
     found: set[Path] = set()
     while pending:
         if (file := pending.pop()) not in found and file.is_file():
@@ -125,7 +159,11 @@ def groups(files: Iterable[str]) -> list[str]:
 
 def _listed(root: Path, *arguments: str) -> list[str]:
     if (output := git(root, *arguments, "-z")) is None:
-        raise Problem(f"git {' '.join(arguments)} failed in {root}", "run the proofs in a clone of the repository that you own", code=2)
+        raise Problem(
+            f"git {' '.join(arguments)} failed in {root}",
+            "run the proofs in a clone of the repository that you own",
+            code=2,
+        )
     return output.split("\0")[:-1]
 
 
@@ -134,13 +172,19 @@ def changed_files(base: str, root: Path = paths.ROOT) -> list[str]:
     candidates = [base] if base else ["origin/main", "main"]
     if not (fork := next(filter(None, (git(root, "merge-base", "--", name, "HEAD") for name in candidates)), None)):
         raise Problem(
-            f"{candidates[-1]!r} is not a commit that shares history with HEAD", "name a branch or commit after --changed", code=2
+            f"{candidates[-1]!r} is not a commit that shares history with HEAD",
+            "name a branch or commit after --changed",
+            code=2,
         )
-    return _listed(root, "diff", "--name-only", "--no-renames", fork.strip()) + _listed(root, "ls-files", "--others", "--exclude-standard")
+    return _listed(root, "diff", "--name-only", "--no-renames", fork.strip()) + _listed(
+        root, "ls-files", "--others", "--exclude-standard"
+    )
 
 
 def _may_affect(file: str, group: str) -> bool:
-    """AREAS is only a guess, so rule out no more than other groups' test modules and pages that no test of this one follows."""
+    """AREAS is only a guess, so rule out no more than other groups' test modules and pages that no test of this one
+    follows.
+    """
     own_group_only = file.endswith(".md") or (TESTS.match(file) and Path(file).name.startswith("test_"))
     return not own_group_only or group in groups_of(file)
 

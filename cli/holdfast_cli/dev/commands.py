@@ -18,5 +18,8 @@ def pytest(*arguments: str) -> list[str]:
 
 
 def molecule(*scenarios: str) -> list[str]:
-    """The command that tests these scenarios in order. The lab's scenarios use a lab that is up, or create one and remove it."""
+    """The command that tests these scenarios in order.
+
+    The lab's scenarios use a lab that is up, or create one and remove it.
+    """
     return tool("molecule", "test", *(word for name in scenarios for word in ("-s", name)))

@@ -1,6 +1,7 @@
 """Copies the service's settings and routes to the roles app and edge, to app/compose.yaml and to docs/variables.md.
 
-Run it after editing settings.py, server/routes.py or docs/settings.md: `PYTHONPATH=cli python -m holdfast_cli.dev.declarations`.
+Run it after editing settings.py, server/routes.py or docs/settings.md: `PYTHONPATH=cli python -m
+holdfast_cli.dev.declarations`.
 """
 
 import math
@@ -52,23 +53,34 @@ def option_text(variable: str, spec: dict[str, Any]) -> str:
 
 
 def environment_line(setting: Setting) -> str:
-    """The setting's line in the Compose template. Version names include a hash of what it renders, so that must never change."""
+    """The setting's line in the Compose template.
+
+    Version names include a hash of what it renders, so that must never change.
+    """
     kind = "string" if isinstance(setting.default, str) else type(setting.default).__name__
     typed = f"{setting.variable} | {kind}"
     forms = {"bool": "\"{{ 'on' if %s else 'off' }}\"", "string": "{{ %s | to_json }}"}
     form = "{{ %s }}" if setting.name == "LOG_LEVEL" else forms.get(kind, '"{{ %s }}"')  # released without quotes
     line = f"  {setting.name}: {form % typed}\n"
-    return line if setting.name in ALWAYS_RECORDED else f"{{% if {typed} != {setting.default!r} %}}\n{line}{{% endif %}}\n"
+    return (
+        line if setting.name in ALWAYS_RECORDED else f"{{% if {typed} != {setting.default!r} %}}\n{line}{{% endif %}}\n"
+    )
 
 
 def allowlist(declared: Sequence[routes.Route]) -> str:
     """HAProxy's condition for the edge's paths. Raises ValueError if that would also expose an internal route."""
     # Forward even a mistyped state address, because Terraform would take the edge's 404 for an empty state.
-    prefixes = [route.prefix.removesuffix("/" if route is routes.TFSTATE else "") for route in declared if route.edge and not route.exact]
+    prefixes = [
+        route.prefix.removesuffix("/" if route is routes.TFSTATE else "")
+        for route in declared
+        if route.edge and not route.exact
+    ]
     paths = [route.path for route in declared if route.edge and route.exact]
     for route in declared:
         if not route.edge and (route.path in paths or route.path.startswith(tuple(prefixes))):
-            raise ValueError(f"The edge would expose {route.path}, which overlaps a route with edge=True. Change one of the paths.")
+            raise ValueError(
+                f"The edge would expose {route.path}, which overlaps a route with edge=True. Change one of the paths."
+            )
     return f"{{ path_beg {' '.join(prefixes)} }} || {{ path {' '.join(paths)} }}"
 
 
@@ -76,7 +88,11 @@ def generate(root: Path, settings: Collection[Setting], declared: Sequence[route
     """Return the up-to-date text of each file that has a generated part."""
     page = (root / PAGE).read_text()
     meanings = {setting.name: description(setting, page) for setting in settings}
-    specs = {setting.variable: argument_spec(setting) | {"description": meanings[setting.name]} for setting in settings if setting.variable}
+    specs = {
+        setting.variable: argument_spec(setting) | {"description": meanings[setting.name]}
+        for setting in settings
+        if setting.variable
+    }
     defaults = {variable: spec["default"] for variable, spec in specs.items()}
     options = "".join(option_text(variable, spec) for variable, spec in specs.items())
     lines = {setting.name: environment_line(setting) for setting in settings if setting.variable and setting.versioned}

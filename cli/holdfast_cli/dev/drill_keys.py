@@ -1,4 +1,6 @@
-"""Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with the same values and version tags."""
+"""Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with the same values
+and version tags.
+"""
 
 import contextlib
 import math
@@ -34,7 +36,10 @@ def key(number: int) -> str:
 
 
 def value(number: int) -> str:
-    """The value of key `number`. It is short enough for Redis's compact encoding, so that a million keys fit into the lab's nodes."""
+    """The value of key `number`.
+
+    It is short enough for Redis's compact encoding, so that a million keys fit into the lab's nodes.
+    """
     return f"the value of the key with the number {number:08d}"
 
 
@@ -59,7 +64,10 @@ def stores(count: int, guard: Guard, writer: str, clock_ms: int) -> Iterator[byt
 
 
 class Node:
-    """A Redis node, accessed with the redis-cli in its container. `prefix` is the command prefix that enters the container."""
+    """A Redis node, accessed with the redis-cli in its container.
+
+    `prefix` is the command prefix that enters the container.
+    """
 
     def __init__(self, name: str, prefix: list[str]) -> None:
         self.name, self._cli = name, [*prefix, "redis-cli"]
@@ -67,27 +75,35 @@ class Node:
     def ask(self, *arguments: str, stdin: bytes | None = None) -> str:
         done = subprocess.run([*self._cli, *arguments], input=stdin, capture_output=True, timeout=60)
         if done.returncode != 0:
-            raise Problem(f"redis-cli failed on {self.name}", "bin/lab repairs the lab", done.stderr.decode(errors="replace")[-300:])
+            raise Problem(
+                f"redis-cli failed on {self.name}",
+                "bin/lab repairs the lab",
+                done.stderr.decode(errors="replace")[-300:],
+            )
         return done.stdout.decode().strip()
 
     def guard(self) -> Guard:
         found = Guard.from_fields(self.ask("--raw", "hmget", scripts.GUARD, *FIELDS.split()).split("\n"))
         if found is None or found.state != MEMBER:
             raise Problem(
-                f"{self.name} is not in the quorum: it is {found.state if found else 'without a guard'}", "bin/lab repairs the lab"
+                f"{self.name} is not in the quorum: it is {found.state if found else 'without a guard'}",
+                "bin/lab repairs the lab",
             )
         return found
 
     def fill(self, count: int, writer: str, clock_ms: int) -> None:
         guard = self.guard()
         self.ask("-x", "script", "load", stdin=scripts.CP_STORE.source)
-        # redis-cli prints a line per error. Use a file: nothing would drain a pipe during the load, and redis-cli would block.
+        # redis-cli prints a line per error. Use a file: nothing would drain a pipe during the load, and redis-cli would
+        # block.
         with tempfile.TemporaryFile() as out:
             code = self._feed(stores(count, guard, writer, clock_ms), out)
             output = _tail(out)
         if code != 0 or f"errors: 0, replies: {math.ceil(count / BATCH)}" not in output:
             raise Problem(
-                f"{self.name} rejected the keys", "see Redis's output above; bin/lab repairs the lab", output or f"exit code {code}"
+                f"{self.name} rejected the keys",
+                "see Redis's output above; bin/lab repairs the lab",
+                output or f"exit code {code}",
             )
         self._verify(count, guard, writer, clock_ms)
 
@@ -109,14 +125,20 @@ class Node:
             process.kill()
 
     def _verify(self, count: int, guard: Guard, writer: str, clock_ms: int) -> None:
-        """Check the stored data, because the script returns a rejection as a list, which --pipe does not count as an error."""
+        """Check the stored data, because the script returns a rejection as a list, which --pipe does not count as an
+        error.
+        """
         if (now := self.guard()) != guard:
-            raise Problem(f"the guard of {self.name} changed during the load: {guard} before, {now} now", "run bin/lab, then start again")
+            raise Problem(
+                f"the guard of {self.name} changed during the load: {guard} before, {now} now",
+                "run bin/lab, then start again",
+            )
         for number in (0, count - 1):
             stored = self.ask("--raw", "hget", scripts.cp_key(key(number)), "t")
             if stored != tag(number, guard.region_epoch, writer, clock_ms):
                 raise Problem(
-                    f"{self.name} does not hold {key(number)} as it was written: {stored or 'nothing'}", "run bin/lab, then start again"
+                    f"{self.name} does not hold {key(number)} as it was written: {stored or 'nothing'}",
+                    "run bin/lab, then start again",
                 )
 
 
@@ -147,15 +169,23 @@ def fill(nodes: list[Node], count: int) -> None:
 
 def loaded(lab: hosts.Lab) -> int:
     """The number of keys that an earlier run loaded, read through the API; 0 if none."""
-    status, response = smoke_test.ask(edges.active(lab)[0], "cp", "GET", f"/read/{COUNT_KEY}", role="read", client=edges.CLIENT)
+    status, response = smoke_test.ask(
+        edges.active(lab)[0], "cp", "GET", f"/read/{COUNT_KEY}", role="read", client=edges.CLIENT
+    )
     return int(str(response.get("value"))) if status == 200 else 0
 
 
 def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
-    """Ensure that every node of the region has `count` keys, and verify a sample. Returns a note for the progress line."""
+    """Ensure that every node of the region has `count` keys, and verify a sample.
+
+    Returns a note for the progress line.
+    """
     before = loaded(lab)
     if before > count:
-        raise Problem(f"the lab already holds {before} keys, more than {count}", f"use --keys {before}, or run bin/lab down, then bin/lab")
+        raise Problem(
+            f"the lab already holds {before} keys, more than {count}",
+            f"use --keys {before}, or run bin/lab down, then bin/lab",
+        )
     if before < count:
         found = nodes_of(lab, region)
         if len(found) != 3:
@@ -165,7 +195,13 @@ def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
     verify_sample(lab, count)
     if before < count:
         smoke_test.retry_until(
-            time.monotonic() + 20, edges.active(lab)[0], "cp", "POST", f"/write/{COUNT_KEY}", body=str(count), client=edges.CLIENT
+            time.monotonic() + 20,
+            edges.active(lab)[0],
+            "cp",
+            "POST",
+            f"/write/{COUNT_KEY}",
+            body=str(count),
+            client=edges.CLIENT,
         )
     return "already loaded" if before == count else f"{count} loaded"
 
@@ -176,5 +212,12 @@ def verify_sample(lab: hosts.Lab, count: int) -> None:
     for turn, number in enumerate(range(0, count, max(1, count // 100))):
         edge = found[turn % len(found)]
         smoke_test.retry_until(
-            time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read", client=edges.CLIENT
+            time.monotonic() + 20,
+            edge,
+            "cp",
+            "GET",
+            f"/read/{key(number)}",
+            want=value(number),
+            role="read",
+            client=edges.CLIENT,
         )

@@ -22,7 +22,8 @@ LABELS = {
 class Drill:
     """One drill's results.
 
-    A value in `measured` is None if the client could not measure it. `phases` maps titles to (total seconds, Ansible overhead).
+    A value in `measured` is None if the client could not measure it. `phases` maps titles to (total seconds, Ansible
+    overhead).
     """
 
     runbook: str
@@ -42,7 +43,9 @@ def read(record: RunRecord, evidence: str) -> Drill:
     measured = {name: _number(record.get(name)) for name in (*LABELS, "rpo_seconds")}
     if "loss_window_seconds" not in record:  # written by an earlier release
         measured["loss_window_seconds"] = measured["rpo_seconds"]
-    measured["lost"] = None if before is None or after is None else _number(record.get("lost_acked_total")) or before + after
+    measured["lost"] = (
+        None if before is None or after is None else _number(record.get("lost_acked_total")) or before + after
+    )
     return Drill(
         str(record["runbook"]),
         evidence,
@@ -78,11 +81,14 @@ def broken(drill: Drill) -> list[str]:
 def line(drill: Drill) -> str:
     """A one-line summary of a drill, with each phase's duration and Ansible overhead."""
     numbers = [
-        f"{short} {_format(drill.measured.get(name))}" for short, name in zip(("RTO", "RPO", "lost", "refused"), LABELS, strict=True)
+        f"{short} {_format(drill.measured.get(name))}"
+        for short, name in zip(("RTO", "RPO", "lost", "refused"), LABELS, strict=True)
     ]
     phases = ", ".join(f"{title} {seconds:.1f}/{overhead:.1f}" for title, (seconds, overhead) in drill.phases.items())
     overhead = sum(overhead for _, overhead in drill.phases.values())
-    return f"{drill.runbook}: {', '.join(numbers)}; Ansible overhead {overhead:.1f} s; phases (total/overhead): {phases}"
+    return (
+        f"{drill.runbook}: {', '.join(numbers)}; Ansible overhead {overhead:.1f} s; phases (total/overhead): {phases}"
+    )
 
 
 def _format(value: float | None) -> str:
@@ -112,7 +118,9 @@ def text(drills: list[Drill]) -> str:
     """Format `table` for the terminal."""
     lines = [f"{'':<56} {'p50':>8} {'max':>8} {'limit':>8}"]
     for label, median, worst, limit in table(drills):
-        cells = ["-" if value is None else f"{value:.1f}" for value in (median, worst)] + ["" if limit is None else f"{limit:g}"]
+        cells = ["-" if value is None else f"{value:.1f}" for value in (median, worst)] + [
+            "" if limit is None else f"{limit:g}"
+        ]
         lines.append(f"{label:<56} " + " ".join(f"{end:>8}" for end in cells).rstrip())
     return "\n".join(lines)
 
@@ -120,7 +128,13 @@ def text(drills: list[Drill]) -> str:
 def as_json(drills: list[Drill], keys: int, writes_per_second: int) -> dict[str, object]:
     rows = [dict(zip(("what", "p50", "max", "limit"), row, strict=True)) for row in table(drills)]
     shown = [asdict(drill) | {"broken": broken(drill)} for drill in drills]
-    return {"keys": keys, "writes_per_second": writes_per_second, "held": held(drills), "summary": rows, "drills": shown}
+    return {
+        "keys": keys,
+        "writes_per_second": writes_per_second,
+        "held": held(drills),
+        "summary": rows,
+        "drills": shown,
+    }
 
 
 def held(drills: list[Drill]) -> bool:

@@ -18,10 +18,17 @@ CLIENT_SECONDS = 3600
 
 
 def arguments(given: list[str], usage: str) -> argparse.Namespace:
-    parser = argparse.ArgumentParser("bin/drills", description=usage, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--count", type=_integer_between(1, 1000), default=10, help="rounds of a failover and a failback (%(default)s)")
+    parser = argparse.ArgumentParser(
+        "bin/drills", description=usage, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument(
-        "--keys", type=_integer_between(0, 2_000_000), default=1_000_000, help="keys to load before the first round (%(default)s)"
+        "--count", type=_integer_between(1, 1000), default=10, help="rounds of a failover and a failback (%(default)s)"
+    )
+    parser.add_argument(
+        "--keys",
+        type=_integer_between(0, 2_000_000),
+        default=1_000_000,
+        help="keys to load before the first round (%(default)s)",
     )
     parser.add_argument(
         "--writes-per-second",
@@ -53,7 +60,10 @@ def main(given: list[str], usage: str) -> int:
     try:
         return answered(lambda: _run(args))
     except KeyboardInterrupt:
-        print("\nInterrupted. sudo bin/lab create restores power; bin/drills then checks the lab and says how to continue.")
+        print(
+            "\nInterrupted. sudo bin/lab create restores power; "
+            "bin/drills then checks the lab and says how to continue."
+        )
         return 130
 
 
@@ -84,10 +94,13 @@ def _end(done: list[Drill], args: argparse.Namespace) -> None:
             print(f"FAILED {one.evidence}: {reason}")
     if args.json:
         try:
-            args.json.write_text(json.dumps(drill_numbers.as_json(done, args.keys, args.writes_per_second), indent=1) + "\n")
+            args.json.write_text(
+                json.dumps(drill_numbers.as_json(done, args.keys, args.writes_per_second), indent=1) + "\n"
+            )
         except OSError as error:
             raise Problem(
-                f"{args.json} cannot be written: {error.strerror}", "free some space or choose another file; the results are above"
+                f"{args.json} cannot be written: {error.strerror}",
+                "free some space or choose another file; the results are above",
             ) from None
 
 
@@ -99,7 +112,9 @@ def _load(lab: hosts.Lab, home: str, other: str, count: int, step: Step) -> str:
     return note
 
 
-def _round(report: Report, lab: hosts.Lab, regions: tuple[str, str], args: argparse.Namespace, number: str, done: list[Drill]) -> None:
+def _round(
+    report: Report, lab: hosts.Lab, regions: tuple[str, str], args: argparse.Namespace, number: str, done: list[Drill]
+) -> None:
     home, other = regions
     client = {"drill_writes_per_second": args.writes_per_second // 2, "drill_seconds": CLIENT_SECONDS}
 

@@ -35,7 +35,10 @@ def sample(host: str) -> Sample:
 
 
 def measure(seconds: int) -> None:
-    before = {host: sample(host) for host in sorted(docker("ps", "--filter", "label=io.holdfast.lab", "--format", "{{.Names}}"))}
+    before = {
+        host: sample(host)
+        for host in sorted(docker("ps", "--filter", "label=io.holdfast.lab", "--format", "{{.Names}}"))
+    }
     if not before:
         sys.exit("No lab host is running. Start the lab with bin/lab.")
     time.sleep(seconds)
@@ -62,4 +65,6 @@ if __name__ == "__main__":
     try:
         measure(duration)
     except (OSError, subprocess.CalledProcessError) as error:
-        sys.exit(f"Cannot read the lab's counters: {error} Check `docker ps`, and keep the hosts running while measuring.")
+        sys.exit(
+            f"Cannot read the lab's counters: {error} Check `docker ps`, and keep the hosts running while measuring."
+        )

@@ -1,4 +1,6 @@
-"""The commands of `bin/test lint`. Files are found by extension or shebang, so a new one is checked without being listed.
+"""The commands of `bin/test lint`.
+
+Files are found by extension or shebang, so a new one is checked without being listed.
 
 `python -m holdfast_cli.dev.lint TOOL ...` runs the commands of the named tools, for pre-commit.
 """
@@ -21,12 +23,17 @@ SHELL_SHEBANG = re.compile(rb"#!.*\b(ba|da)?sh\b")
 
 
 def project_files(root: Path) -> list[Path]:
-    """All files except those that the top-level .gitignore names. Works without Git, and does not follow links to directories."""
+    """All files except those that the top-level .gitignore names.
+
+    Works without Git, and does not follow links to directories.
+    """
     ignored = [line.rstrip("/") for line in (root / ".gitignore").read_text().split()] + [".git", ".ansible"]
 
     def walk(directory: Path) -> Iterator[Path]:
         for path in directory.iterdir():
-            if any(fnmatch(str(path.relative_to(root)) if "/" in pattern else path.name, pattern) for pattern in ignored):
+            if any(
+                fnmatch(str(path.relative_to(root)) if "/" in pattern else path.name, pattern) for pattern in ignored
+            ):
                 continue
             if path.is_file():
                 yield path

@@ -23,13 +23,23 @@ LIBRARIES = {
     **({"libwtmpdb.so.0": "libwtmpdb0"} if debian_release() == "13" else {}),
 }
 #: Programs that a minimal Debian lacks, with their packages.
-PROGRAMS = {"curl": "curl", "git": "git", "hexdump": "bsdextrautils", "ip": "iproute2", "openssl": "openssl", "ps": "procps"}
+PROGRAMS = {
+    "curl": "curl",
+    "git": "git",
+    "hexdump": "bsdextrautils",
+    "ip": "iproute2",
+    "openssl": "openssl",
+    "ps": "procps",
+}
 
 
 def check_environment() -> str:
     """Check that the requirements are already installed, for --no-install. Returns a note for the progress line."""
     if not (paths.VENV / "bin/pytest").exists():
-        raise Problem("the requirements are not installed in .venv", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
+        raise Problem(
+            "the requirements are not installed in .venv",
+            "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt",
+        )
     return "skipped"
 
 
@@ -51,7 +61,8 @@ def prepare(report: Report) -> str:
     for package in ("openssh-server", "chrony", "nftables"):  # installing them would start their services
         machine.unpacked(report, package)
     exporters = [f"prometheus-{name}" for name in ("node-exporter", "redis-exporter", "blackbox-exporter")]
-    for package in ("prometheus", "promtool", "prometheus-alertmanager", *exporters):  # the same versions as on the hosts
+    # the same versions as on the hosts
+    for package in ("prometheus", "promtool", "prometheus-alertmanager", *exporters):
         machine.unpacked(report, package, "trixie")
     machine.unpacked(report, "docker.io", "trixie")  # older versions cannot validate their configuration
     # Include the C library that rsyslog was built with, because this machine's may be older.
@@ -68,12 +79,17 @@ def prepare(report: Report) -> str:
     _edge(report)
     _acme(report)
     _s3_server(report)
-    _with_libraries(report, "logrotate", "logrotate", "usr/sbin/logrotate", ("libacl1", "libpcre2-8-0", "libpopt0", "libselinux1"))
+    _with_libraries(
+        report, "logrotate", "logrotate", "usr/sbin/logrotate", ("libacl1", "libpcre2-8-0", "libpopt0", "libselinux1")
+    )
     return environment.result()
 
 
 def prepare_benchmark(report: Report) -> None:
-    """Put Debian 13's HAProxy, Redis and etcd into .venv/bin. Redis is `redis-server-8`: other tests use this machine's version."""
+    """Put Debian 13's HAProxy, Redis and etcd into .venv/bin.
+
+    Redis is `redis-server-8`: other tests use this machine's version.
+    """
     _edge(report)
     libraries = ("libatomic1", "libcap2", "liblzf1", "libsystemd0")
     _with_libraries(report, "redis-server-8", "redis-tools", "usr/bin/redis-check-rdb", libraries)
@@ -86,7 +102,9 @@ def prepare_benchmark(report: Report) -> None:
 def prepare_syslog_ng(report: Report) -> list[str]:
     """Unpack Debian 13's syslog-ng, which only long tests need, and return the command that runs it."""
     libraries = ("libatomic1", "libcap2", "libglib2.0-0t64", "libivykis0t64", "libjson-c5", "libnet1", "libpcre2-8-0")
-    _with_libraries(report, "syslog-ng", "syslog-ng-core", "usr/sbin/syslog-ng", (*libraries, "libsystemd0", "libwrap0"))
+    _with_libraries(
+        report, "syslog-ng", "syslog-ng-core", "usr/sbin/syslog-ng", (*libraries, "libsystemd0", "libwrap0")
+    )
     [module] = (paths.VENV / "debian/syslog-ng-core").rglob("libafsocket.so")
     return [str(paths.VENV / "bin/syslog-ng"), f"--module-path={module.parent}"]
 
@@ -97,7 +115,10 @@ def conda_forge_command(package: str, prefix: Path) -> list[str]:
 
 
 def _s3_server(report: Report) -> None:
-    """Install conda-forge's rclone, because Debian's is too old to serve S3. Without micromamba, its tests are skipped."""
+    """Install conda-forge's rclone, because Debian's is too old to serve S3.
+
+    Without micromamba, its tests are skipped.
+    """
     prefix = paths.VENV / "rclone"
     if shutil.which("micromamba") and not (prefix / "bin/rclone").exists():
         shutil.rmtree(prefix, ignore_errors=True)  # left by an interrupted installation
@@ -112,7 +133,9 @@ def _edge(report: Report) -> None:
 
 
 def _acme(report: Report) -> None:
-    """Put the hosts' name server (gdnsd) and ACME client (dehydrated), and a test ACME server (pebble), into .venv/bin."""
+    """Put the hosts' name server (gdnsd) and ACME client (dehydrated), and a test ACME server (pebble), into
+    .venv/bin.
+    """
     libraries = ("libev4t64", "liblzma5", "libmaxminddb0", "libsodium23", "libunwind8", "liburcu8t64")
     _with_libraries(report, "gdnsd", "gdnsd", "usr/sbin/gdnsd", libraries)
     _with_libraries(report, "gdnsdctl", "gdnsd", "usr/bin/gdnsdctl", libraries)
@@ -123,7 +146,9 @@ def _acme(report: Report) -> None:
 
 
 def _with_libraries(report: Report, name: str, package: str, path: str, libraries: tuple[str, ...]) -> None:
-    """Write .venv/bin/`name`, which runs a program of Debian 13 with that release's libraries: this machine's may be older."""
+    """Write .venv/bin/`name`, which runs a program of Debian 13 with that release's libraries: this machine's may be
+    older.
+    """
     program = paths.VENV / "bin" / name
     if program.exists():
         return
@@ -140,7 +165,8 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
 def _name_server(report: Report) -> None:
     """Unpack BIND's named for the dynamic update tests. Installing the package would also start it on port 53."""
     program = paths.VENV / "bin" / "named"
-    with contextlib.suppress(OSError):  # unpack again if named is missing (OSError), or fails because its libraries were upgraded
+    # unpack again if named is missing (OSError), or fails because its libraries were upgraded
+    with contextlib.suppress(OSError):
         if subprocess.run([program, "-v"], capture_output=True).returncode == 0:
             return
     machine.install(report, ["bind9-libs"])

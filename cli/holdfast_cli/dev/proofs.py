@@ -53,12 +53,22 @@ GROUPS = {
         [["env", f"SIMULATION_SEEDS={SEEDS}", *pytest("app/tests/simulation")], long("app/tests/integration")],
     ),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
-    "client": Group("each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]),
+    "client": Group(
+        "each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]
+    ),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
-    "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
-    "cloud": on_own_hosts("minimal hosts in private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
-    "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
-    "change_zones": on_own_hosts("from three zones to five, with an interrupted run, and back", "one_file/test_change_zones", "-x"),
+    "install": on_own_hosts(
+        "from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"
+    ),
+    "cloud": on_own_hosts(
+        "minimal hosts in private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"
+    ),
+    "newest": on_own_hosts(
+        "from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"
+    ),
+    "change_zones": on_own_hosts(
+        "from three zones to five, with an interrupted run, and back", "one_file/test_change_zones", "-x"
+    ),
     "team": Group(
         "a second operator with a fresh clone: site, restore, failover, certificates, keys",
         [[*LAB, "down"], pytest("-s", "-x", "molecule/tests/one_file/test_team.py"), [*LAB, "down"]],
@@ -67,16 +77,30 @@ GROUPS = {
         "every host and the control machine are lost, and recovered from the kit",
         [pytest("-s", "-x", "molecule/tests/one_file/test_recovery.py")],
     ),
-    "three_sites": on_own_hosts("40 to 80 ms apart: a drill of each site, and the first is replaced", "one_file/test_three_sites", "-x"),
-    "upgrade": on_own_hosts("from f06a5c5 and its example inventory to this tree, and back", "one_file/test_upgrade", "-k", "f06a5c5"),
-    "upgrade_pip": on_own_hosts("from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"),
-    "upgrade_armed": on_own_hosts("from 76714929, with automatic failover armed, and a rollback", "one_file/test_upgrade_armed", "-x"),
+    "three_sites": on_own_hosts(
+        "40 to 80 ms apart: a drill of each site, and the first is replaced", "one_file/test_three_sites", "-x"
+    ),
+    "upgrade": on_own_hosts(
+        "from f06a5c5 and its example inventory to this tree, and back", "one_file/test_upgrade", "-k", "f06a5c5"
+    ),
+    "upgrade_pip": on_own_hosts(
+        "from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"
+    ),
+    "upgrade_armed": on_own_hosts(
+        "from 76714929, with automatic failover armed, and a rollback", "one_file/test_upgrade_armed", "-x"
+    ),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-x"]),
-    "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]),
+    "tfstate": on_new_lab(
+        "OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]
+    ),
     "locks": on_new_lab("commands and a watcher through a rollout, a lost zone and a switchover", proof("locks")),
-    "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
-    "edge": on_new_lab("your own certificate; replacing an edge; a slow zone", long(GIVEN_CERTIFICATE), proof("edge", "slow_zone")),
+    "serving": on_new_lab(
+        "DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")
+    ),
+    "edge": on_new_lab(
+        "your own certificate; replacing an edge; a slow zone", long(GIVEN_CERTIFICATE), proof("edge", "slow_zone")
+    ),
     "zone_loss": on_new_lab(
         "a lost zone, the firewall, the Compose quick start",
         molecule("reachability", "quick_try", "zone_loss"),
@@ -85,20 +109,39 @@ GROUPS = {
         [*LAB, "drill", "--zone", "b"],
     ),
     "mistakes": with_witness("wrong inventory values under load; competing and killed deployments", proof("mistakes")),
-    "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
-    "aborted_drills": with_witness("region drills that are refused, fail, are interrupted or die", [*proof("aborted_drills"), "-x"]),
-    "distance": with_witness(
-        "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-x"]
+    "failover": on_new_lab(
+        "power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")
     ),
-    "switchover": on_new_lab("the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-x"]),
+    "aborted_drills": with_witness(
+        "region drills that are refused, fail, are interrupted or die", [*proof("aborted_drills"), "-x"]
+    ),
+    "distance": with_witness(
+        "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms",
+        [*proof("distance"), "-x"],
+    ),
+    "switchover": on_new_lab(
+        "the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-x"]
+    ),
     "second_faults": with_witness("disaster runbooks while another component is broken", proof("second_faults")),
-    "auto_drills": with_witness("automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]),
-    "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")),
-    "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")),
-    "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
-    "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
+    "auto_drills": with_witness(
+        "automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]
+    ),
+    "auto_quiet": with_witness(
+        "no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")
+    ),
+    "monitoring": on_new_lab(
+        "scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")
+    ),
+    "node_faults": on_new_lab(
+        "each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]
+    ),
+    "other_faults": on_new_lab(
+        "the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]
+    ),
     "links": on_new_lab("health and preflight on a link that drops large packets, or all", proof("broken_link")),
-    "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", proof("checklist")),
+    "checklist": on_new_lab(
+        "the production checklist's commands, log forwarding and the exercises", proof("checklist")
+    ),
     "repair": on_new_lab("heal_data, find_slow, open_region", proof("repair_runbooks")),
     "bad_disk": on_new_lab("a node goes back to an old, altered copy of its data under load", proof("bad_disk")),
     "backup": on_new_lab("backups on the operations host, SFTP and S3", proof("backup", "backup_elsewhere")),
@@ -111,7 +154,9 @@ GROUPS = {
     "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-x"]),
     "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
     "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
-    "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-x"]),
+    "year": on_new_lab(
+        "four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-x"]
+    ),
     "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-x"]),
 }
 #: Group names from earlier releases, mapped to the group that they were merged into.

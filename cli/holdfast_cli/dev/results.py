@@ -41,6 +41,9 @@ def latest() -> dict[str, Result]:
 def table(results: Iterable[Result]) -> str:
     """Format the results as a Markdown table, for a pull request or the release notes."""
     rows = [("group", "commit", "started (UTC)", "minutes", "result"), ("---",) * 5]
-    rows += [(one.stage.removeprefix("proofs "), one.commit, one.started, f"{one.seconds / 60:.1f}", one.result) for one in results]
+    rows += [
+        (one.stage.removeprefix("proofs "), one.commit, one.started, f"{one.seconds / 60:.1f}", one.result)
+        for one in results
+    ]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return "\n".join(f"| {' | '.join(map(str.ljust, row, widths))} |" for row in rows)

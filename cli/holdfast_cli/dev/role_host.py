@@ -1,6 +1,8 @@
-"""Creates and destroys the container of a role's Molecule scenario: `python -m holdfast_cli.dev.role_host create|destroy`.
+"""Creates and destroys the container of a role's Molecule scenario: `python -m holdfast_cli.dev.role_host
+create|destroy`.
 
-It has a lab host's image and options, but its own name, label and network. Its keys and inventory are in Molecule's ephemeral directory.
+It has a lab host's image and options, but its own name, label and network. Its keys and inventory are in Molecule's
+ephemeral directory.
 """
 
 import hashlib
@@ -52,7 +54,9 @@ class RoleHost:
             cause=f"the container {self.name} did not boot",
             fix=f"run the scenario with --destroy=never and read docker logs {self.name}",
         )
-        network = json.loads(run(["docker", "container", "inspect", self.name]))[0]["NetworkSettings"]["Networks"][self.name]
+        network = json.loads(run(["docker", "container", "inspect", self.name]))[0]["NetworkSettings"]["Networks"][
+            self.name
+        ]
         known_hosts.write_text(f"{network['IPAddress']} {host_key}")
         variables = {
             "ansible_host": network["IPAddress"],
@@ -76,7 +80,8 @@ class RoleHost:
         if self.state.exists():
             shutil.rmtree(self.state)
             self.inventory_file.unlink(missing_ok=True)
-            self.molecule_state.unlink(missing_ok=True)  # after `cleanup`, Molecule would otherwise skip the next `create`
+            # after `cleanup`, Molecule would otherwise skip the next `create`
+            self.molecule_state.unlink(missing_ok=True)
         return 0
 
 

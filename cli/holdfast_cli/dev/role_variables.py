@@ -1,4 +1,7 @@
-"""Writes docs/variables.md from the roles' argument specs and outputs. Run it after editing those or a play's variables."""
+"""Writes docs/variables.md from the roles' argument specs and outputs.
+
+Run it after editing those or a play's variables.
+"""
 
 import json
 import re
@@ -58,11 +61,21 @@ MAIN = {
 }
 #: Main settings that only playbooks/group_vars defines, so no argument spec describes them.
 PLAYBOOK_OPTIONS = {
-    "served_networks": {"type": "list", "elements": "str", "description": "Networks from which clients may reach the edges."},
-    "zone_round_trip_ms": {"type": "int", "description": "The slowest round trip between zones that are separate sites."},
+    "served_networks": {
+        "type": "list",
+        "elements": "str",
+        "description": "Networks from which clients may reach the edges.",
+    },
+    "zone_round_trip_ms": {
+        "type": "int",
+        "description": "The slowest round trip between zones that are separate sites.",
+    },
     "public_domain": {"description": "The domain of the service's DNS records; empty for none."},
     "backup_wanted": {"type": "bool", "description": "Whether the nodes are backed up."},
-    "witness_wanted": {"type": "bool", "description": "Whether to deploy the witness and agents for automatic failover."},
+    "witness_wanted": {
+        "type": "bool",
+        "description": "Whether to deploy the witness and agents for automatic failover.",
+    },
     "drills_allowed": {"type": "bool", "description": "Whether drills may inject real faults."},
     "foreign_names": {
         "type": "list",
@@ -82,7 +95,14 @@ TUNABLE = {
     "verify_strict",
 }
 #: Variables to list as derived even though no play sets them: a role or the command line sets them for one run.
-PER_RUN = {"docker_engine_reached", "drill_zone", "evidence_fault", "evidence_measured", "images_refresh", "upkeep_succeeded"}
+PER_RUN = {
+    "docker_engine_reached",
+    "drill_zone",
+    "evidence_fault",
+    "evidence_measured",
+    "images_refresh",
+    "upkeep_succeeded",
+}
 PER_RUN |= {"network_ssh_timeout_seconds"}
 #: Settings for operators that only internal entry points read.
 ALWAYS_PUBLIC = {"safeguards_wait_seconds"}
@@ -143,13 +163,19 @@ def rows(options: Options, parent: str = "") -> Iterator[tuple[str, str, str, st
 
 
 def table(heading: str, options: Options, default_column: bool = True) -> str:
-    """Render the options as a Markdown table. Without `default_column`, each default is shown in parentheses after the type."""
+    """Render the options as a Markdown table.
+
+    Without `default_column`, each default is shown in parentheses after the type.
+    """
     lines: list[tuple[str, ...]]
     if default_column:
         lines = [("variable", "type", "default", "meaning"), *rows(options)]
     else:
         lines = [("variable", "type", "meaning")]
-        lines += [(name, f"{kind} ({default})" if default else kind, meaning) for name, kind, default, meaning in rows(options)]
+        lines += [
+            (name, f"{kind} ({default})" if default else kind, meaning)
+            for name, kind, default, meaning in rows(options)
+        ]
     lines.insert(1, ("---",) * len(lines[0]))
     return f"\n### {heading}\n\n" + "".join(f"| {' | '.join(line)} |\n" for line in lines) if options else ""
 
@@ -165,7 +191,9 @@ def role_options(role: Path, overrides: dict[str, Any], production: dict[str, An
     names |= overrides.keys() | set(entry_points.get("main", {}).get("options", ()))
     options: Options = {}
     for entry_point in entry_points.values():
-        options |= {name: dict(option) for name, option in public_options(entry_point).items() if name in names - options.keys()}
+        options |= {
+            name: dict(option) for name, option in public_options(entry_point).items() if name in names - options.keys()
+        }
     for name, option in options.items():
         if name in overrides:
             option["default"] = overrides[name]
@@ -200,7 +228,9 @@ def generate(root: Path) -> str:
         other_part += table(heading, other)
         derived_part += table(heading, derived, default_column=False)
     main_part = "".join(table(heading, {name: main[name] for name in names.split()}) for heading, names in MAIN.items())
-    return f"{INTRODUCTION}\n## Main settings\n{main_part}{other_part}{derived_part}{OUTPUTS}{''.join(output_rows(root))}"
+    return (
+        f"{INTRODUCTION}\n## Main settings\n{main_part}{other_part}{derived_part}{OUTPUTS}{''.join(output_rows(root))}"
+    )
 
 
 if __name__ == "__main__":

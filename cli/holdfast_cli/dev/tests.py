@@ -30,7 +30,10 @@ COUNTS = re.compile(r"(\d+ (?:passed|failed|errors?|skipped|successful))")
 
 
 def processes(count: int) -> tuple[str, ...]:
-    """xdist options that distribute whole files. `count` may exceed the number of cores, because these tests mostly wait."""
+    """xdist options that distribute whole files.
+
+    `count` may exceed the number of cores, because these tests mostly wait.
+    """
     return "-n", str(count), "--dist", "loadfile"
 
 
@@ -48,7 +51,10 @@ STAGES: dict[str, list[list[str]]] = {
     "policy": [bounded("tests/policy")],
     "unit": [
         bounded(*processes(4), "-m", "not long", *TOOLING),
-        *(bounded("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
+        *(
+            bounded("-n", "2", "-m", "not long", tests)
+            for tests in ("app/tests/unit", "tests/repositories", "tests/restores")
+        ),
         bounded("-m", "not long", "tests/client"),
     ],
     "pure": [bounded("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
@@ -66,9 +72,15 @@ IN_PAIRS = ("lint", "unit", "proofs tooling")
 BACKGROUND = ("lint", "simulation")
 #: Stages that leave about a fifth of the CPU idle, waiting for the service's timers or for sequential image builds.
 WAITING = ("integration", "molecule")
-#: The command prefix for idle priority. It also lowers the autogroup's priority, because Linux may divide CPU time between sessions before
-#: it considers scheduling classes.
-IDLE_PRIORITY = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
+#: The command prefix for idle priority. It also lowers the autogroup's priority, because Linux may divide CPU time
+#: between sessions before it considers scheduling classes.
+IDLE_PRIORITY = (
+    "setsid",
+    "sh",
+    "-c",
+    '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"',
+    "sh",
+)
 
 
 class CommandResult(NamedTuple):
@@ -78,7 +90,10 @@ class CommandResult(NamedTuple):
 
 
 def stages(arguments: list[str]) -> list[str]:
-    """The stages to run. `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups."""
+    """The stages to run.
+
+    `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups.
+    """
     if "proofs" not in arguments:
         return FAST if arguments == ["--fast"] else arguments or ALL
     words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
@@ -88,7 +103,9 @@ def stages(arguments: list[str]) -> list[str]:
         del words[position : position + 2]
     words = [proofs.ALIASES.get(word, word) for word in words]
     named = [word for word in words if word in proofs.GROUPS]
-    groups = [f"proofs {name}" for name in dict.fromkeys(named or proofs.GROUPS if selected is None else named + selected)]
+    groups = [
+        f"proofs {name}" for name in dict.fromkeys(named or proofs.GROUPS if selected is None else named + selected)
+    ]
     return [name for word in words if word not in proofs.GROUPS for name in (groups if word == "proofs" else [word])]
 
 
@@ -150,7 +167,9 @@ def _fingerprint(stage: str) -> str:
 
 @contextlib.contextmanager
 def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
-    result = results.Result(stage, results.current_commit(), time.strftime("%F %H:%M", time.gmtime()), _fingerprint(stage))
+    result = results.Result(
+        stage, results.current_commit(), time.strftime("%F %H:%M", time.gmtime()), _fingerprint(stage)
+    )
     started = time.monotonic()
     try:
         yield
@@ -175,7 +194,9 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
             image_build = _prebuild_images() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
                 for later in takewhile(BACKGROUND.__contains__, chosen[number + 1 :]):
-                    background[later] = [background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in STAGES[later]]
+                    background[later] = [
+                        background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in STAGES[later]
+                    ]
             try:
                 with _recorded(name, finished), report.step(name) as step:
                     outcomes = _run(report, step, name, background, image_build)
@@ -197,13 +218,19 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
     if seconds:
         print(
             "\nSlowest tests:",
-            *(f"{taken:7.1f} s  {test}" for taken, test in sorted(((taken, test) for test, taken in seconds.items()), reverse=True)[:10]),
+            *(
+                f"{taken:7.1f} s  {test}"
+                for taken, test in sorted(((taken, test) for test, taken in seconds.items()), reverse=True)[:10]
+            ),
             sep="\n",
         )
     if any(one.stage not in ALL for one in finished):
         print(f"\n{results.table(finished)}")
     minutes = (time.monotonic() - report.started) / 60
-    print(f"\npassed: {', '.join(passed) or 'nothing'}; failed: {', '.join(failed) or 'nothing'}; {minutes:.0f} min in all")
+    print(
+        f"\npassed: {', '.join(passed) or 'nothing'}; failed: {', '.join(failed) or 'nothing'}; "
+        f"{minutes:.0f} min in all"
+    )
     print(f"{len(passed)} passed, {len(failed)} failed")
     return 1 if failed else 0
 
@@ -245,11 +272,17 @@ def _command(
         if on_status:
             on_status(line.strip()[:60])
 
-    return CommandResult(command, report.stream([*prefix, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
+    return CommandResult(
+        command, report.stream([*prefix, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines
+    )
 
 
 def _run(
-    report: Report, step: Step, name: str, background: dict[str, list[Future[CommandResult]]], image_build: threading.Thread | None
+    report: Report,
+    step: Step,
+    name: str,
+    background: dict[str, list[Future[CommandResult]]],
+    image_build: threading.Thread | None,
 ) -> Iterable[CommandResult]:
     """Run a stage's commands, or wait for them if they were already started in the background."""
 
@@ -266,7 +299,10 @@ def _run(
 
 
 def _summarize(name: str, outcomes: Iterable[CommandResult], seconds: defaultdict[str, float]) -> str:
-    """Return the stage's test counts, and add its slowest tests' durations to `seconds`. Raises Problem if a command failed."""
+    """Return the stage's test counts, and add its slowest tests' durations to `seconds`.
+
+    Raises Problem if a command failed.
+    """
     failures, counts = [], []
     for command, code, lines in outcomes:
         for took in filter(None, (DURATION.match(line.strip()) for line in lines)):
@@ -280,12 +316,16 @@ def _summarize(name: str, outcomes: Iterable[CommandResult], seconds: defaultdic
                 break
     if failures:
         raise Problem(
-            f"{name}: {len(failures)} of {len(STAGES[name])} commands failed", f"fix it and run bin/test {name}", "\n".join(failures)
+            f"{name}: {len(failures)} of {len(STAGES[name])} commands failed",
+            f"fix it and run bin/test {name}",
+            "\n".join(failures),
         )
     return ", ".join(counts) or "ok"
 
 
 def why(lines: list[str]) -> str:
-    """An excerpt of the output: its last lines, and any earlier failure lines, because Molecule continues long after a failure."""
+    """An excerpt of the output: its last lines, and any earlier failure lines, because Molecule continues long after a
+    failure.
+    """
     earlier = [line[:200] for line in lines[:-30] if FAILURE_LINE.match(line)]
     return "\n".join([*earlier[:30], last_lines("\n".join(lines), 30)])

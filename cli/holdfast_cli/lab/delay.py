@@ -1,7 +1,8 @@
 """Packet delay between the lab's regions and zones.
 
-A delayed host is plugged into a bridge of its own, which reaches the lab's bridge through vde's wirefilter. That works on kernels without
-netem. The network is a star with this machine and the operations host at its centre, so Ansible and clients see the distance too.
+A delayed host is plugged into a bridge of its own, which reaches the lab's bridge through vde's wirefilter. That works
+on kernels without netem. The network is a star with this machine and the operations host at its centre, so Ansible and
+clients see the distance too.
 
     host -- hf-far-N -- tap hf-in-N -- vde_switch -- wirefilter -- tap hf-out-N -- the lab's bridge
 """
@@ -25,13 +26,14 @@ from . import hosts, machine
 
 MAX_MS = 1000
 SETTING = paths.STATE / "delay.json"
-#: A directory for each delayed link. Not in the state directory: socket paths must be short, and a reboot removes the links.
+#: A directory for each delayed link. Not in the state directory: socket paths must be short, and a reboot removes the
+#: links.
 LINKS = Path("/run/holdfast-lab")
 DEVICES = Path("/sys/class/net")
 PACKAGES = {"vde_switch": "vde-switch", "wirefilter": "vde-wirefilter", "ip": "iproute2", "iptables": "iptables"}
-#: The iptables rules for the delay bridges, by table. Without them, Docker would drop or masquerade traffic on a bridge that is not its
-#: own. NAT is decided where a connection is first tracked. That must be on the lab's bridge, or a delayed host could not reach the package
-#: mirrors.
+#: The iptables rules for the delay bridges, by table. Without them, Docker would drop or masquerade traffic on a bridge
+#: that is not its own. NAT is decided where a connection is first tracked. That must be on the lab's bridge, or a
+#: delayed host could not reach the package mirrors.
 RULES = {"filter": "FORWARD -i hf-far-+ -o hf-far-+ -j ACCEPT", "raw": "PREROUTING -i hf-far-+ -j CT --notrack"}
 
 
@@ -85,7 +87,11 @@ def set_links(report: Report, one_way_ms: dict[hosts.Host, float]) -> None:
 def missing(lab: hosts.Lab) -> list[str]:
     """The running hosts whose configured delay is not in effect."""
     delay = configured()
-    return [host.name for host in lab.hosts if delay.one_way_ms(lab, host) and hosts.running(host.name) and not _link(host).in_use()]
+    return [
+        host.name
+        for host in lab.hosts
+        if delay.one_way_ms(lab, host) and hosts.running(host.name) and not _link(host).in_use()
+    ]
 
 
 def remove() -> None:

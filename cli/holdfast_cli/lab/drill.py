@@ -1,6 +1,7 @@
 """Drills on the lab: the active region loses power, the standby takes over, and the service fails back.
 
-`bin/lab drill` runs one round; `bin/drills` repeats these steps with preloaded keys. `bin/lab drill --zone` cuts off one zone instead.
+`bin/lab drill` runs one round; `bin/drills` repeats these steps with preloaded keys. `bin/lab drill --zone` cuts off
+one zone instead.
 """
 
 import json
@@ -86,7 +87,9 @@ def lose_zone(zone: str) -> int:
     report = Report("drill", 1)
     try:
         with report.step(f"Cut off zone {zone}, measure, and bring it back") as step:
-            run = _run(report, "zone_drill", {"drill_zone": zone, "confirm": zone}, step.echo, f"{LAB} drill --zone {zone}")
+            run = _run(
+                report, "zone_drill", {"drill_zone": zone, "confirm": zone}, step.echo, f"{LAB} drill --zone {zone}"
+            )
             step.note = run.record["verdict"]
     except Problem as problem:
         report.fail(problem)
@@ -123,7 +126,8 @@ def regions() -> tuple[hosts.Lab, str, str]:
     names = {host.region for host in lab.hosts if host.serves}
     if len(names) != 2:
         raise Problem(
-            f"a drill needs two regions, and the lab has {len(names)}", f"undo your changes to {paths.shown(inventory.HOSTS_FILE)}"
+            f"a drill needs two regions, and the lab has {len(names)}",
+            f"undo your changes to {paths.shown(inventory.HOSTS_FILE)}",
         )
     if (active := serving(lab)) not in names:
         health = f"{LAB} ssh {host_in(lab, lab.active_at_first).name} sudo holdfast health"
@@ -134,7 +138,8 @@ def regions() -> tuple[hosts.Lab, str, str]:
 
 def _check_health(lab: hosts.Lab, home: str, standby: str) -> None:
     if stopped := [host for host in lab.hosts if not hosts.running(host.name)]:
-        # If the whole standby region is off, it may be the former active region, which must not be deployed to until it replicates again.
+        # If the whole standby region is off, it may be the former active region, which must not be deployed to until it
+        # replicates again.
         whole = all(host in stopped for host in lab.hosts if host.serves and host.region == standby)
         fix = f"{LAB} create, then {LAB} drill" if whole else f"{LAB} repairs the lab"
         raise Problem(f"these hosts are stopped: {', '.join(host.name for host in stopped)}", fix)
@@ -151,7 +156,14 @@ def runbook(report: Report, name: str, to: str, show: Callable[[str], None], **m
 def _run(report: Report, name: str, arguments: dict[str, object], show: Callable[[str], None], typed: str) -> Run:
     before = set(EVIDENCE.glob(f"*-{name}"))
     variables = {"reason": "a drill on the lab", **arguments}
-    command = [str(ansible("ansible-playbook")), f"runbooks/{name}.yml", "-i", str(paths.INVENTORY), "-e", json.dumps(variables)]
+    command = [
+        str(ansible("ansible-playbook")),
+        f"runbooks/{name}.yml",
+        "-i",
+        str(paths.INVENTORY),
+        "-e",
+        json.dumps(variables),
+    ]
     env = playbook.playbook_environment() | playbook.COLLECTIONS | playbook.with_progress(report.log_path)
     env["HOLDFAST_COMMAND"] = typed
     progress: list[str] = []
@@ -168,7 +180,9 @@ def _run(report: Report, name: str, arguments: dict[str, object], show: Callable
     made = sorted(set(EVIDENCE.glob(f"*-{name}")) - before)
     if not made:
         output = last_lines("\n".join(ending or progress), 12)
-        raise Problem(f"{name} did not start (exit code {code})", "fix the cause above, then run the same command again", output)
+        raise Problem(
+            f"{name} did not start (exit code {code})", "fix the cause above, then run the same command again", output
+        )
     try:
         run = Run(made[-1], json.loads((made[-1] / "record.json").read_text()))
     except (OSError, ValueError) as problem:
@@ -185,16 +199,27 @@ def expect(lab: hosts.Lab, region: str, run: Run) -> None:
         # The suggested command omits drill=true, because a drill's client needs a region that is serving.
         fix = f"{DEPLOY} run {run.record['runbook']} -e to={region} -e reason=lab-repair"
         if run.record["runbook"] == "dr_failover":
-            fix += f" -e accept_unfenced={next(host.region for host in lab.hosts if host.serves and host.region != region)}"
-        raise Problem(f"{region} should be active, but writes are accepted by {active}; see {run.directory}/report.html", fix)
+            fix += (
+                " -e "
+                f"accept_unfenced={next(host.region for host in lab.hosts if host.serves and host.region != region)}"
+            )
+        raise Problem(
+            f"{region} should be active, but writes are accepted by {active}; see {run.directory}/report.html", fix
+        )
 
 
 def power_on(report: Report, lab: hosts.Lab, region: str) -> None:
     """Start the region's hosts, and wait until its edges are up and reject clients."""
-    report.command([sys.executable, str(paths.ROOT / "bin/lab"), "create"], cause="the hosts did not start", fix=f"{LAB} create")
+    report.command(
+        [sys.executable, str(paths.ROOT / "bin/lab"), "create"], cause="the hosts did not start", fix=f"{LAB} create"
+    )
     own = [edge for edge in edges.of(lab) if edge.region == region]
     closed = smoke_test.CLOSED - {"no answer"}
-    wait(f"{region} to boot and reject clients", BOOT_SECONDS, lambda: all(edges.health(edge, "cp") in closed for edge in own))
+    wait(
+        f"{region} to boot and reject clients",
+        BOOT_SECONDS,
+        lambda: all(edges.health(edge, "cp") in closed for edge in own),
+    )
 
 
 def serving(lab: hosts.Lab) -> str:

@@ -24,7 +24,9 @@ def health(edge: Edge, mode: str) -> str:
 def serving(lab: Lab) -> str:
     """The names of the regions that have a ready edge, or `no region`."""
     found = of(lab)
-    ready = {edge.region for edge, state in zip(found, smoke_test.states(found, CLIENT), strict=True) if state == "ready"}
+    ready = {
+        edge.region for edge, state in zip(found, smoke_test.states(found, CLIENT), strict=True) if state == "ready"
+    }
     return " and ".join(sorted(ready)) or "no region"
 
 

@@ -60,9 +60,15 @@ def read_inventory() -> Lab:
     data = json.loads(done.stdout)
     variables = data["_meta"]["hostvars"]
     zones = _members(data, "zones")
-    regions = {name: group.removeprefix("region_") for group in data if group.startswith("region_") for name in _members(data, group)}
+    regions = {
+        name: group.removeprefix("region_")
+        for group in data
+        if group.startswith("region_")
+        for name in _members(data, group)
+    }
     hosts = [
-        Host(name, v["ansible_host"], v.get("zone", ""), regions.get(name, ""), name in zones) for name, v in sorted(variables.items())
+        Host(name, v["ansible_host"], v.get("zone", ""), regions.get(name, ""), name in zones)
+        for name, v in sorted(variables.items())
     ]
     settings = next(iter(variables.values()))
     monitor_names = _members(data, "monitors") if settings.get("monitoring_wanted", True) else set()
@@ -102,7 +108,11 @@ def running(name: str) -> bool:
 def owner() -> str:
     """The checkout or state directory that owns this machine's lab; empty if there is no lab."""
     names = docker("ps", "-aq", "--filter", f"label={LABEL}").stdout.split()
-    return docker("container", "inspect", "-f", f'{{{{index .Config.Labels "{LABEL}"}}}}', names[0]).stdout.strip() if names else ""
+    return (
+        docker("container", "inspect", "-f", f'{{{{index .Config.Labels "{LABEL}"}}}}', names[0]).stdout.strip()
+        if names
+        else ""
+    )
 
 
 def _may_exist(path: Path) -> bool:
@@ -121,7 +131,10 @@ def check_owner() -> None:
 
 
 def make(report: Report, lab: Lab, image: str) -> str:
-    """Start every host, install our SSH key, record the host keys and wait for SSH. Returns a note for the progress line."""
+    """Start every host, install our SSH key, record the host keys and wait for SSH.
+
+    Returns a note for the progress line.
+    """
     if (other := owner()) and not _may_exist(Path(other)):
         remove(report, any_owner=True)  # the existing lab is unusable: its checkout was deleted, along with its keys
     check_owner()
@@ -152,7 +165,9 @@ def make_network(report: Report, lab: Lab) -> None:
     if done.returncode == 0 and done.stdout.strip() == lab.subnet:
         return
     if done.returncode == 0:
-        raise Problem(f"the lab's network has the range {done.stdout.strip()}, not {lab.subnet}", f"{LAB} down, then {LAB}")
+        raise Problem(
+            f"the lab's network has the range {done.stdout.strip()}, not {lab.subnet}", f"{LAB} down, then {LAB}"
+        )
     try:
         report.command(
             ["docker", "network", "create", "--label", LABEL, "--subnet", lab.subnet, NETWORK],
@@ -178,7 +193,9 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
         return False
     if inspect(host.name) is None:
         create_host(report, host, image)
-    report.command(["docker", "start", host.name], cause=f"the host {host.name} did not start", fix=f"{LAB} down, then {LAB}")
+    report.command(
+        ["docker", "start", host.name], cause=f"the host {host.name} did not start", fix=f"{LAB} down, then {LAB}"
+    )
     return True
 
 
@@ -186,14 +203,18 @@ def systemd_options() -> list[str]:
     """The Docker options needed to run systemd as PID 1 and a nested Docker Engine."""
     options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]  # noqa: S108 - the container's own
     if CGROUP_V2.exists():
-        # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also host/boot.sh.
+        # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also
+        # host/boot.sh.
         return [*options, "--cgroupns", "private"]
     legacy = "SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"
     return [*options, "--cgroupns", "host", "--volume", "/sys/fs/cgroup:/sys/fs/cgroup:rw", "--env", legacy]
 
 
 def _prepare_ssh(lab: Lab, host: Host) -> str:
-    """Install our public key and return the host's known_hosts line. Uses `docker exec`, so the network need not be trusted."""
+    """Install our public key and return the host's known_hosts line.
+
+    Uses `docker exec`, so the network need not be trusted.
+    """
     public = paths.SSH_KEY.with_suffix(".pub").read_text()
     authorized_keys = f"/home/{lab.user}/.ssh/authorized_keys"
     script = (
@@ -207,7 +228,9 @@ def _prepare_ssh(lab: Lab, host: Host) -> str:
             kind, key = done.stdout.split()[:2]
             return f"{host.name},{host.address} {kind} {key}\n"
         time.sleep(1)
-    raise Problem.of(f"SSH could not be set up on {host.name}", done, f"docker logs {host.name}; or {LAB} down, then {LAB}")
+    raise Problem.of(
+        f"SSH could not be set up on {host.name}", done, f"docker logs {host.name}; or {LAB} down, then {LAB}"
+    )
 
 
 def _wait_until_usable(lab: Lab, host: Host) -> None:
@@ -215,12 +238,17 @@ def _wait_until_usable(lab: Lab, host: Host) -> None:
     # Blocks until the boot in progress completes. Failed services do not delay it.
     booted = docker("exec", host.name, "timeout", str(BOOT_SECONDS), "systemctl", "start", "multi-user.target")
     if booted.returncode not in (0, TIMED_OUT):
-        raise Problem.of(f"the host {host.name} did not boot", booted, f"docker logs {host.name}; or {LAB} down, then {LAB}")
+        raise Problem.of(
+            f"the host {host.name} did not boot", booted, f"docker logs {host.name}; or {LAB} down, then {LAB}"
+        )
     if booted.returncode == TIMED_OUT:
         waiting = docker("exec", host.name, "systemctl", "list-jobs", "--no-pager").stdout
         raise Problem(
             f"the host {host.name} has not started all its services after {BOOT_SECONDS} s",
-            f"docker exec {host.name} systemctl list-jobs shows what it is waiting for; fix that, then run the same command again",
+            (
+                f"docker exec {host.name} systemctl list-jobs shows what it is waiting for; "
+                "fix that, then run the same command again"
+            ),
             f"{booted.stderr}{waiting}".strip(),
         )
     *command, target = ssh_command(lab, host)
@@ -257,5 +285,8 @@ def remove(report: Report, any_owner: bool) -> str:
     if names:
         report.command(["docker", "rm", "-f", "-v", *names], fix=f"run {LAB} down again")
     if docker("network", "inspect", NETWORK).returncode == 0:
-        report.command(["docker", "network", "rm", NETWORK], fix=f"docker network inspect shows what still uses it; run {LAB} down again")
+        report.command(
+            ["docker", "network", "rm", NETWORK],
+            fix=f"docker network inspect shows what still uses it; run {LAB} down again",
+        )
     return f"{len(names)} removed"

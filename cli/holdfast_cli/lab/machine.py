@@ -1,4 +1,6 @@
-"""Checks and installs the lab's prerequisites: root, disk space, a Python environment, Docker and a Debian base image."""
+"""Checks and installs the lab's prerequisites: root, disk space, a Python environment, Docker and a Debian base
+image.
+"""
 
 import functools
 import hashlib
@@ -37,12 +39,20 @@ def check() -> None:
     if os.geteuid() != 0:
         raise Problem(f"{LAB} makes containers that act as hosts, and that needs root", f"sudo {LAB}")
     if not Path("/etc/debian_version").exists():
-        raise Problem("this machine is not Debian", "run bin/lab from a checkout, with HOLDFAST_CONTROL unset: it then uses a container")
+        raise Problem(
+            "this machine is not Debian",
+            "run bin/lab from a checkout, with HOLDFAST_CONTROL unset: it then uses a container",
+        )
     if special := re.search(r"""[\s%:"'$\\]""", str(paths.OWNER)):  # special characters for SSH and Docker
-        what, fix = "this checkout", "move the checkout, to /srv/holdfast for instance. Playbooks for your own hosts run where it is"
+        what, fix = (
+            "this checkout",
+            "move the checkout, to /srv/holdfast for instance. Playbooks for your own hosts run where it is",
+        )
         if paths.INSTALLED:
             what, fix = "the lab's state", "name another folder in HOLDFAST_LAB_STATE"
-        raise Problem(f"{what} is in {paths.OWNER}, and the lab cannot work in a folder with {special[0]!r} in its name", fix)
+        raise Problem(
+            f"{what} is in {paths.OWNER}, and the lab cannot work in a folder with {special[0]!r} in its name", fix
+        )
     existing_parent = next(directory for directory in (paths.OWNER, *paths.OWNER.parents) if directory.exists())
     for directory in (existing_parent, Path("/var/lib")):
         free = shutil.disk_usage(directory).free
@@ -71,10 +81,21 @@ def _package_lists(report: Report, suite: str) -> tuple[tempfile.TemporaryDirect
     """
     cache = tempfile.TemporaryDirectory()
     Path(cache.name, "lists/partial").mkdir(parents=True)
-    apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", f"Dir::State::Lists={cache.name}/lists", "-o", "APT::Sandbox::User=root"]
+    apt = [
+        "apt-get",
+        "-q",
+        "-o",
+        "Acquire::Retries=3",
+        "-o",
+        f"Dir::State::Lists={cache.name}/lists",
+        "-o",
+        "APT::Sandbox::User=root",
+    ]
     cause = "Debian's list of packages could not be fetched"
     if suite:
-        mirrors = report.command(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"], cause=cause)
+        mirrors = report.command(
+            ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"], cause=cause
+        )
         mirror = next((line for line in mirrors.splitlines() if "security" not in line), "")
         Path(cache.name, "sources.list").write_text(f"deb [signed-by={KEYRING}] {mirror} {suite} main\n")
         apt += ["-o", f"Dir::Etc::SourceList={cache.name}/sources.list", "-o", "Dir::Etc::SourceParts=/dev/null"]
@@ -97,8 +118,8 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
         for archive in Path(scratch).glob("*.deb"):
             report.command(["dpkg-deb", "--extract", str(archive), f"{scratch}/files"], cause=cause)
         directory.parent.mkdir(exist_ok=True)
-        # Make the directory private on every machine, as it is when the checkout is in a private home directory. A test that runs one of
-        # these programs as another user then always has to copy it out first.
+        # Make the directory private on every machine, as it is when the checkout is in a private home directory. A test
+        # that runs one of these programs as another user then always has to copy it out first.
         directory.parent.chmod(0o700)
         shutil.copytree(f"{scratch}/files", directory, symlinks=True)
     return directory
@@ -108,7 +129,9 @@ def _version(python: str, module: str = "sys") -> tuple[int, ...]:
     """The interpreter's major and minor version; empty if it does not run or lacks `module`."""
     if not shutil.which(python):
         return ()
-    done = subprocess.run([python, "-c", f"import sys, {module}; print('%d %d' % sys.version_info[:2])"], capture_output=True, text=True)
+    done = subprocess.run(
+        [python, "-c", f"import sys, {module}; print('%d %d' % sys.version_info[:2])"], capture_output=True, text=True
+    )
     return tuple(int(part) for part in done.stdout.split()) if done.returncode == 0 else ()
 
 
@@ -121,14 +144,18 @@ def _chosen_python() -> str:
     if python := os.environ.get("HOLDFAST_PYTHON", ""):
         version = _version(python)
         if problem := unsupported_python(python, version) if version else f"{python} is not a Python interpreter":
-            raise Problem(problem, "set HOLDFAST_PYTHON to a supported interpreter, such as /usr/bin/python3.13, or unset it")
+            raise Problem(
+                problem, "set HOLDFAST_PYTHON to a supported interpreter, such as /usr/bin/python3.13, or unset it"
+            )
     return python
 
 
 def _create_environment(report: Report, python: str) -> None:
     """Replace the interpreter and packages of `.venv`. The Debian programs that tests unpack into it stay."""
     # Prefer Debian's Python: Ansible takes 1.4 times as long on an unoptimized build such as pyenv's.
-    python = python or next((each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable)
+    python = python or next(
+        (each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable
+    )
     if not _version(python, "ensurepip"):
         install(report, ["python3-venv"])
     python = os.path.realpath(shutil.which(python) or python)  # it may be a link inside .venv
@@ -139,7 +166,9 @@ def _create_environment(report: Report, python: str) -> None:
 
 
 def python_environment(report: Report) -> str:
-    """Create or update `.venv` from requirements.txt; returns a note for the step's line. A pip installation is its own environment.
+    """Create or update `.venv` from requirements.txt; returns a note for the step's line.
+
+    A pip installation is its own environment.
 
     `.venv` keeps its interpreter unless that no longer works or HOLDFAST_PYTHON names another version.
     """
@@ -150,7 +179,10 @@ def python_environment(report: Report) -> str:
     chosen, current = _chosen_python(), f"{paths.VENV}/bin/python"
     if not _supported(current, "pip") or (chosen and _version(chosen) != _version(current)):
         _create_environment(report, chosen)
-    stamp, digest = paths.VENV / ".requirements", hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest()
+    stamp, digest = (
+        paths.VENV / ".requirements",
+        hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest(),
+    )
     if stamp.exists() and stamp.read_text() == digest:
         return "there"
     stamp.unlink(missing_ok=True)
@@ -165,7 +197,10 @@ def python_environment(report: Report) -> str:
 
 
 def docker_is_running() -> bool:
-    """Whether Docker responds. Raises a Problem if permission is denied, because Docker and a lab may still be running."""
+    """Whether Docker responds.
+
+    Raises a Problem if permission is denied, because Docker and a lab may still be running.
+    """
     if not shutil.which("docker"):
         return False
     done = subprocess.run(["docker", "version"], capture_output=True, text=True)
@@ -183,10 +218,14 @@ def engine(report: Report) -> str:
         install(report, ["docker.io", "iptables", *(["docker-cli"] if debian_release() == "13" else [])])
         note = "installed"
     if Path("/run/systemd/system").is_dir():
-        report.command(["systemctl", "start", "docker"], fix="see why: journalctl -u docker; then run the same command again")
+        report.command(
+            ["systemctl", "start", "docker"], fix="see why: journalctl -u docker; then run the same command again"
+        )
     else:
         with ENGINE_LOG.open("ab") as log:
-            process = subprocess.Popen(["dockerd"], stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+            process = subprocess.Popen(
+                ["dockerd"], stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
+            )
         ENGINE_PID.write_text(str(process.pid))
     for _ in range(120):
         if docker_is_running():
@@ -234,7 +273,10 @@ def has_image(name: str) -> bool:
 
 
 def base_image(report: Report) -> str:
-    """Pull the Debian base image if it is missing, or else build it from packages. Returns a note for the progress line."""
+    """Pull the Debian base image if it is missing, or else build it from packages.
+
+    Returns a note for the progress line.
+    """
     if has_image(BASE_IMAGE):
         return "there"
     if subprocess.run(["timeout", "60", "docker", "pull", "-q", BASE_IMAGE], capture_output=True).returncode == 0:
@@ -259,10 +301,16 @@ def share_base_image(report: Report, host: str) -> None:
     The archive is stored at the path where roles/images would otherwise build it.
     """
     pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE])
-    if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
+    if (
+        pulled.strip() != "0"
+        or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0
+    ):
         return
     pack = f"made=$(docker create {BASE_IMAGE} true); trap 'docker rm $made' EXIT; docker export $made"
-    keep = "mkdir -p /var/lib/holdfast/build && cd /var/lib/holdfast/build && cat > base.part && tar -tf base.part etc/debian_version"
+    keep = (
+        "mkdir -p /var/lib/holdfast/build && cd /var/lib/holdfast/build && cat > base.part && tar -tf base.part "
+        "etc/debian_version"
+    )
     report.command(
         ["sh", "-ec", f"{pack} | docker exec -i {host} sh -c '{keep} && mv base.part base.tar'"],
         cause=f"the base image could not be copied to {host}",
@@ -273,7 +321,9 @@ def host_image(report: Report) -> tuple[str, str]:
     """Build the lab host image, tagged with the hash of its inputs. Returns (image, note)."""
     packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
     base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
-    inputs = base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
+    inputs = (
+        base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
+    )
     name = "holdfast-lab-host:" + hashlib.sha256(inputs.encode()).hexdigest()[:12]
     if has_image(name):
         return name, "there"

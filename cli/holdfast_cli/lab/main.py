@@ -45,16 +45,29 @@ def _run(words: list[str], description: str) -> int:
         delay: "delay packets between the regions or the zones",
         down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
     }.items():
-        commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
+        commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(
+            command=command
+        )
     for name in ("up", "reset"):
-        commands.choices[name].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
+        commands.choices[name].add_argument(
+            "--witness", action="store_true", help="add a witness for automatic failover, until down"
+        )
     kind = commands.choices["drill"].add_mutually_exclusive_group()
     kind.add_argument("--automatic", action="store_true", help="let the standby take over by itself")
     kind.add_argument("--zone", help="cut off only this zone (a, b or c), and bring it back")
-    for option, text in (("regions", "the regions (default: as between zones)"), ("zones", "the zones of east (default: 0)")):
-        commands.choices["delay"].add_argument(f"--{option}", type=_milliseconds, metavar="MS", help=f"round-trip time between {text}")
-    commands.choices["status"].add_argument("--json", action="store_true", help="print addresses and credential paths as JSON")
-    commands.choices["down"].add_argument("--any", action="store_true", help="also remove a lab that another checkout created")
+    for option, text in (
+        ("regions", "the regions (default: as between zones)"),
+        ("zones", "the zones of east (default: 0)"),
+    ):
+        commands.choices["delay"].add_argument(
+            f"--{option}", type=_milliseconds, metavar="MS", help=f"round-trip time between {text}"
+        )
+    commands.choices["status"].add_argument(
+        "--json", action="store_true", help="print addresses and credential paths as JSON"
+    )
+    commands.choices["down"].add_argument(
+        "--any", action="store_true", help="also remove a lab that another checkout created"
+    )
     commands.choices["ssh"].add_argument("host", nargs="?", metavar="HOST", help="for example lab-a1")
     commands.choices["ssh"].add_argument("remote", nargs="*", metavar="COMMAND", help="passed to ssh unchanged")
 
@@ -65,7 +78,11 @@ def _run(words: list[str], description: str) -> int:
         print(f"holdfast-deploy {version()}")
         return 0
     if words[0] not in commands.choices:
-        raise Problem(f"{LAB} has no command {words[0]!r}", f"choose one of {', '.join(commands.choices)}; see {LAB} --help", code=2)
+        raise Problem(
+            f"{LAB} has no command {words[0]!r}",
+            f"choose one of {', '.join(commands.choices)}; see {LAB} --help",
+            code=2,
+        )
     args, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
     args.remote = words[2:]  # argparse would take the remote command's options for ours
     if unknown and args.command is drill:
@@ -92,7 +109,9 @@ def up(args: argparse.Namespace) -> int:
         lab = _create(report, _prepare_machine(report))
         if args.witness:
             inventory.add_witness()
-        serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
+        serving = (
+            any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
+        )
         with report.step("Run playbooks/site.yml") as step:
             step.note = rollout.converge(report, step, lab, first_time=not serving)
         with report.step("Repair nodes that lost their data") as step:
@@ -157,18 +176,24 @@ def _checked_report(name: str, steps: int) -> Report:
 
 
 def _lock() -> None:
-    """Allow one bin/lab at a time, because two would create the same containers. The lock is released whenever the process exits."""
+    """Allow one bin/lab at a time, because two would create the same containers.
+
+    The lock is released whenever the process exits.
+    """
     paths.STATE.mkdir(parents=True, exist_ok=True)
     descriptor = os.open(paths.STATE / "lock", os.O_RDWR | os.O_CREAT, 0o600)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        raise Problem(f"another {LAB} is running", f"wait for it to finish; its log is in {paths.shown(paths.LOGS)}") from None
+        raise Problem(
+            f"another {LAB} is running", f"wait for it to finish; its log is in {paths.shown(paths.LOGS)}"
+        ) from None
 
 
 def _prepare_machine(report: Report) -> str:
     """Set up Docker, the images and the Python environment. Returns the name of the host image."""
-    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # in parallel: the next steps do not need it
+    # in parallel: the next steps do not need it
+    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
     with report.step("Start the Docker Engine") as step:
         step.note = machine.engine(report)
     with report.step("Prepare the Debian base image") as step:
@@ -213,16 +238,22 @@ def status(args: argparse.Namespace) -> int:
 def _as_json(lab: hosts.Lab) -> dict[str, object]:
     return {
         "hosts": {h.name: {"address": h.address, "zone": h.zone, "region": h.region} for h in lab.hosts},
-        "edges": [{"zone": e.zone, "region": e.region, "cp": e.url("cp"), "ap": e.url("ap")} for e in edges.active(lab)],
+        "edges": [
+            {"zone": e.zone, "region": e.region, "cp": e.url("cp"), "ap": e.url("ap")} for e in edges.active(lab)
+        ],
         "ca_file": str(paths.CA_FILE),
         "token_files": {role: str(paths.TOKENS / role) for role in secrets_files.ROLES},
-        "monitors": [{"name": m.name, "url": _start_page(m), "password_file": str(MONITORING_PASSWORD)} for m in lab.monitors],
+        "monitors": [
+            {"name": m.name, "url": _start_page(m), "password_file": str(MONITORING_PASSWORD)} for m in lab.monitors
+        ],
         "ssh": {"user": lab.user, "key_file": str(paths.SSH_KEY), "known_hosts_file": str(paths.KNOWN_HOSTS)},
     }
 
 
 def _show(lab: hosts.Lab) -> None:
-    print(f"\n{'host':<9} {'address':<14} {'region':<7} {'zone':<5} {'state':<8} {'CP :5001':<12} {'AP :5002':<12} node")
+    print(
+        f"\n{'host':<9} {'address':<14} {'region':<7} {'zone':<5} {'state':<8} {'CP :5001':<12} {'AP :5002':<12} node"
+    )
     by_address = {edge.address: edge for edge in edges.of(lab)}
     states = nodes.states(lab)
     for host in lab.hosts:
@@ -276,7 +307,11 @@ def drill(args: argparse.Namespace) -> int:
 def delay(args: argparse.Namespace) -> int:
     wanted = delays.Delay(args.zones if args.regions is None else args.regions, args.zones or 0)
     if wanted.regions_ms < wanted.zones_ms:
-        raise Problem("the regions cannot be closer than the zones", f"give --regions {wanted.zones_ms} or more, or leave it out", code=2)
+        raise Problem(
+            "the regions cannot be closer than the zones",
+            f"give --regions {wanted.zones_ms} or more, or leave it out",
+            code=2,
+        )
     report = _checked_report("delay", 1)
     try:
         lab = hosts.existing()
@@ -292,7 +327,9 @@ def delay(args: argparse.Namespace) -> int:
 
 def _show_delay(lab: hosts.Lab) -> None:
     if (configured := delays.configured()) != delays.Delay():
-        print(f"\nRound trips: {configured.regions_ms} ms between the regions, {configured.zones_ms} ms between the zones")
+        print(
+            f"\nRound trips: {configured.regions_ms} ms between the regions, {configured.zones_ms} ms between the zones"
+        )
     if names := delays.missing(lab):
         print(f"Not in effect on {', '.join(names)}; {LAB} create restores it")
 

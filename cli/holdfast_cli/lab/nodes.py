@@ -21,12 +21,17 @@ done"""
 
 
 def states(lab: hosts.Lab) -> dict[str, str]:
-    """Map each running zone host to its nodes' states: `db_g1 replica`, a guard state such as `db_g1 member`, or `no answer`."""
+    """Map each running zone host to its nodes' states: `db_g1 replica`, a guard state such as `db_g1 member`, or
+    `no answer`.
+    """
 
     def query(host: hosts.Host) -> str:
         try:
             done = subprocess.run(
-                [*hosts.ssh_command(lab, host), "sudo", "sh", "-c", shlex.quote(STATE_SCRIPT)], capture_output=True, text=True, timeout=10
+                [*hosts.ssh_command(lab, host), "sudo", "sh", "-c", shlex.quote(STATE_SCRIPT)],
+                capture_output=True,
+                text=True,
+                timeout=10,
             )
         except subprocess.TimeoutExpired:
             return "no answer"
@@ -52,19 +57,24 @@ def heal(report: Report, lab: hosts.Lab) -> str:
     events = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     ended = next((event for event in events if event.get("event") == "REPAIR_FINISHED"), None)
     if ended is None:
-        raise Problem("holdfast repair reported no result", f"{LAB} ssh {first.name} sudo docker logs app_cp_1 shows more", output)
+        raise Problem(
+            "holdfast repair reported no result", f"{LAB} ssh {first.name} sudo docker logs app_cp_1 shows more", output
+        )
     return f"{', '.join(ended['healed'])} healed" if ended["healed"] else "none"
 
 
 def wait_until_healthy(lab: hosts.Lab) -> None:
     """Wait until a backup and `holdfast health` pass on every zone's host.
 
-    A snapshot's last backup is old, and the first one after booting can fail. Either would raise an alert minutes later.
+    A snapshot's last backup is old, and the first one after booting can fail. Either would raise an alert minutes
+    later.
     """
     check = "systemctl start --all 'holdfast-backup@*.service' && holdfast health"
     deadline = time.monotonic() + HEALTHY_SECONDS
     for host in filter(lambda host: host.serves, lab.hosts):
         while (done := hosts.docker("exec", host.name, "sh", "-c", check)).returncode != 0:
             if time.monotonic() > deadline:
-                raise Problem.of(f"{host.name} is not healthy after {HEALTHY_SECONDS} s", done, f"{LAB} repairs the lab")
+                raise Problem.of(
+                    f"{host.name} is not healthy after {HEALTHY_SECONDS} s", done, f"{LAB} repairs the lab"
+                )
             time.sleep(2)

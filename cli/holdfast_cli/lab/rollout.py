@@ -26,7 +26,10 @@ def batches(lab: Lab) -> list[int]:
 
 
 def converge(report: Report, step: Step, lab: Lab, first_time: bool) -> str:
-    """Run site.yml: on all zones at once the first time, later on one zone per region at a time. Returns a note for the progress line."""
+    """Run site.yml: on all zones at once the first time, later on one zone per region at a time.
+
+    Returns a note for the progress line.
+    """
     at_once = json.dumps({"rollout_hosts_at_once": "100%" if first_time else batches(lab)})
     arguments = ["playbooks/site.yml", "-i", "inventories/lab", "-e", at_once]
     return play(report, step, arguments, LAB, cwd=paths.ROOT, env=playbook_environment() | COLLECTIONS)

@@ -1,7 +1,7 @@
 """Snapshots of a newly deployed lab, which restore in a fraction of a deployment's time.
 
-A snapshot has three parts: an image of each stopped host, an archive of each host's /var/lib/docker (a volume, which `docker commit`
-omits), and a copy of the lab's inventory, keys and secrets.
+A snapshot has three parts: an image of each stopped host, an archive of each host's /var/lib/docker (a volume, which
+`docker commit` omits), and a copy of the lab's inventory, keys and secrets.
 """
 
 import hashlib
@@ -18,7 +18,16 @@ from . import hosts
 
 #: Everything that determines the result of a deployment, as glob patterns.
 SOURCES = (
-    *("ansible.cfg", "requirements.txt", "app/*", "app/src/**/*", "inventories/lab/**/*", "playbooks/**/*", "plugins/**/*", "roles/**/*"),
+    *(
+        "ansible.cfg",
+        "requirements.txt",
+        "app/*",
+        "app/src/**/*",
+        "inventories/lab/**/*",
+        "playbooks/**/*",
+        "plugins/**/*",
+        "roles/**/*",
+    ),
     *("cli/holdfast_cli/*", "cli/holdfast_cli/deploy/*", "lib/**/*"),
 )
 #: Snapshots expire, because a lab restored from an older one would start with alerts about overdue daily jobs.
@@ -68,11 +77,16 @@ class Snapshot:
         report.command(["docker", "stop", "-t", "120", *inventory.HOSTS])
         with ThreadPoolExecutor() as pool:
             list(pool.map(save_host, inventory.HOSTS))
-        shutil.copytree(paths.STATE, self.directory / "state", symlinks=True, ignore=shutil.ignore_patterns(*MACHINE_STATE))
+        shutil.copytree(
+            paths.STATE, self.directory / "state", symlinks=True, ignore=shutil.ignore_patterns(*MACHINE_STATE)
+        )
         self.stamp.write_text(self.digest)
 
     def restore(self, report: Report) -> hosts.Lab:
-        """Recreate the lab's state and hosts from the snapshot, without starting the hosts. Any existing lab must be removed first."""
+        """Recreate the lab's state and hosts from the snapshot, without starting the hosts.
+
+        Any existing lab must be removed first.
+        """
 
         def restore_host(host: hosts.Host) -> None:
             hosts.create_host(report, host, self.image(host.name))

@@ -16,7 +16,10 @@ class Address(NamedTuple):
 
 
 class Addresses:
-    """Tracks a DNS name's addresses and their recent failures. Thread-safe without a lock, because a fork could leave a lock held."""
+    """Tracks a DNS name's addresses and their recent failures.
+
+    Thread-safe without a lock, because a fork could leave a lock held.
+    """
 
     def __init__(self, host: str, port: int) -> None:
         self._host, self._port = host, port
@@ -27,7 +30,8 @@ class Addresses:
     def candidates(self) -> Iterator[Address]:
         """Yield each address once, the most recently failed last. Raises OSError if the name has never resolved.
 
-        The name is resolved again before each address, because DNS may have changed while the previous address timed out.
+        The name is resolved again before each address, because DNS may have changed while the previous address timed
+        out.
         """
         for address, failed_at in self._failed_at.copy().items():
             if time.monotonic() - failed_at > AVOID_SECONDS:
@@ -51,8 +55,8 @@ class Addresses:
             except OSError:
                 if not self._known:
                     raise
-                # A lookup cannot be interrupted, so a slow resolver could use up the whole timeout. Skip lookups for as long as this one
-                # took to fail, and try the known addresses meanwhile.
+                # A lookup cannot be interrupted, so a slow resolver could use up the whole timeout. Skip lookups for as
+                # long as this one took to fail, and try the known addresses meanwhile.
                 took = time.monotonic() - started
                 self._next_lookup = time.monotonic() + took
         return self._known

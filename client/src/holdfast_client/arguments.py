@@ -1,4 +1,7 @@
-"""Parses the command line, and rejects arguments that are probably mistakes. Errors never echo an argument that may be a secret."""
+"""Parses the command line, and rejects arguments that are probably mistakes.
+
+Errors never echo an argument that may be a secret.
+"""
 
 import argparse
 import contextlib
@@ -22,7 +25,9 @@ MIN_LEASE_SECONDS, MAX_LEASE_SECONDS = 1, 315_360_000
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         """Report a usage error without the arguments that argparse would quote, because they may contain a secret."""
-        message = re.sub(r"invalid choice: .*(?= \(choose from)", "the first word must be a command", message, flags=re.S)
+        message = re.sub(
+            r"invalid choice: .*(?= \(choose from)", "the first word must be a command", message, flags=re.S
+        )
         message = re.sub(r"invalid (float|int) value: .*", "expected a plain number, such as 60", message, flags=re.S)
         super().error(re.sub(r"=.*(?= could match)|(?<=ignored explicit argument).*", "", message, flags=re.S))
 
@@ -39,7 +44,10 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if extra:
         option = re.match(r"--[a-z-]+(?==|$)|-[a-zA-Z]", extra[0])
         cause = f"unknown option {option[0]}" if option else "too many arguments"
-        raise ValueError(f"{cause}. Quote text with spaces, and put -- before a leading dash. See: holdfast-client {given.command} --help")
+        raise ValueError(
+            f"{cause}. Quote text with spaces, and put -- before a leading dash. See: "
+            f"holdfast-client {given.command} --help"
+        )
     if not 0 < given.timeout < float("inf"):
         raise ValueError("--timeout must be a positive number of seconds")
     # The last --url is tried first, because scripts use it to override an earlier one.
@@ -47,7 +55,9 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if not getattr(given, "wait", 0) >= 0:
         raise ValueError("--wait must be 0 or more seconds, or inf")
     if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
-        raise ValueError("--url mixes CP (port 5001) and AP (port 5002), which have separate keys. Give the edges of one mode")
+        raise ValueError(
+            "--url mixes CP (port 5001) and AP (port 5002), which have separate keys. Give the edges of one mode"
+        )
     if given.command in ("export", "import"):
         if len(set(given.prefix)) > 1:
             raise ValueError(f"--prefix was given more than once. Run one {given.command} for each prefix")
@@ -80,7 +90,9 @@ def _check_export_file(name: str) -> None:
     if "://" in name:
         raise ValueError("export writes to a file, not to a URL. The address of Holdfast belongs in --url")
     if not name or name.endswith(("/", ":", "*")) or os.path.isdir(name):
-        raise ValueError(f"{name!r} is not a file name. To export only some keys, run: holdfast-client export FILE --prefix PREFIX")
+        raise ValueError(
+            f"{name!r} is not a file name. To export only some keys, run: holdfast-client export FILE --prefix PREFIX"
+        )
 
 
 def _check_value(value: str) -> None:
@@ -89,7 +101,10 @@ def _check_value(value: str) -> None:
     Supporting them would make a script store the wrong data whenever a variable happens to hold such text.
     """
     if value in ("-", "@-") or (value.startswith("@") and os.path.isfile(value[1:])):
-        raise ValueError(f"{value!r} is ambiguous. To store standard input, leave the value out. To store this text, put -- before it")
+        raise ValueError(
+            f"{value!r} is ambiguous. To store standard input, leave the value out. "
+            "To store this text, put -- before it"
+        )
 
 
 def _version(text: str) -> str:
@@ -100,7 +115,9 @@ def _version(text: str) -> str:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = _Parser("holdfast-client", description="Read, write, lock, export and import Holdfast's keys.", epilog=EXIT_CODES)
+    parser = _Parser(
+        "holdfast-client", description="Read, write, lock, export and import Holdfast's keys.", epilog=EXIT_CODES
+    )
     with contextlib.suppress(metadata.PackageNotFoundError):
         parser.add_argument("--version", action="version", version=f"%(prog)s {metadata.version('holdfast-client')}")
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
@@ -137,10 +154,14 @@ def _parser() -> argparse.ArgumentParser:
     load.add_argument("source", help="a file, - for standard input, or redis://HOST:PORT/DB (password: REDISCLI_AUTH)")
     load.add_argument("--keep-existing", action="store_true", help="do not overwrite keys that exist; needs CP")
     load.add_argument("--allow-incomplete", action="store_true", help="import what a truncated or edited export has")
-    load.add_argument("--single-node", action="store_true", help="of a Redis Cluster, import only the primary at this address")
+    load.add_argument(
+        "--single-node", action="store_true", help="of a Redis Cluster, import only the primary at this address"
+    )
     load.add_argument("--workers", type=int, default=16, metavar="N", help="parallel requests; default: 16")
     for one in (export, load):
-        one.add_argument("--prefix", action="append", default=[], help="only the keys that start with this; not a pattern")
+        one.add_argument(
+            "--prefix", action="append", default=[], help="only the keys that start with this; not a pattern"
+        )
     lock = command("lock", "run a command while holding a lock; needs CP")
     lock.usage, lock.epilog = "%(prog)s [options] key -- COMMAND [ARGUMENT ...]", LOCK_EXIT_CODES
     lock.add_argument("key")
@@ -152,9 +173,13 @@ def _parser() -> argparse.ArgumentParser:
         lock.add_argument(option, type=float, default=default, metavar="SECONDS", help=text)
     for one in commands.choices.values():
         group, setting = one.add_argument_group("connection"), os.environ.get
-        group.add_argument("--url", action="append", help="edges, repeated or separated by commas; default: HOLDFAST_URL")
+        group.add_argument(
+            "--url", action="append", help="edges, repeated or separated by commas; default: HOLDFAST_URL"
+        )
         group.add_argument("--token-file", metavar="FILE", help="default: the token in HOLDFAST_TOKEN")
-        group.add_argument("--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE")
+        group.add_argument(
+            "--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE"
+        )
         group.add_argument(
             "--timeout",
             type=float,

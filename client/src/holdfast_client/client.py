@@ -24,8 +24,8 @@ class Client(Keyspace):
     ) -> bytes | None:
         """Atomically replace the value with `change(value)`, and return that. None stands for an absent key. Needs CP.
 
-        `change` runs again after each conflict, and at most one of its results is stored. Raises ConditionFailed if the conflicts outlast
-        the timeout.
+        `change` runs again after each conflict, and at most one of its results is stored. Raises ConditionFailed if the
+        conflicts outlast the timeout.
         """
         if not callable(change):
             raise parameters.WrongType.of("change", "a function", change)
@@ -56,7 +56,12 @@ class Client(Keyspace):
         return waiting.watch(self, key, math.inf if wait is None else parameters.seconds("wait", wait))
 
     def lock(
-        self, key: str, ttl: float | timedelta, wait: float | timedelta | None = None, *, poll: float | timedelta | None = None
+        self,
+        key: str,
+        ttl: float | timedelta,
+        wait: float | timedelta | None = None,
+        *,
+        poll: float | timedelta | None = None,
     ) -> Lock:
         """Return a lock with a lease of `ttl` seconds, for use in a `with` statement. Needs CP.
 

@@ -47,7 +47,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         say(f"holdfast-client: {error}")
         return BAD_INPUT
     except HoldfastError as error:
-        say(f"holdfast-client: {error}{'. The write may have been applied.' if isinstance(error, OutcomeUnknown) else ''}")
+        say(
+            "holdfast-client: "
+            f"{error}{'. The write may have been applied.' if isinstance(error, OutcomeUnknown) else ''}"
+        )
         return {ConditionFailed: ABSENT, Refused: REFUSED, OutcomeUnknown: UNKNOWN}.get(type(error), UNAVAILABLE)
 
 
@@ -57,7 +60,9 @@ def _client(given: argparse.Namespace) -> Client:
         try:
             saved = Path(given.token_file).read_bytes()
         except OSError as error:  # omit the file name from the message: the user may have passed the token itself
-            raise ValueError(f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN") from None
+            raise ValueError(
+                f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN"
+            ) from None
         token = saved.decode(json.detect_encoding(saved), errors="replace")
     if not given.url:
         raise ValueError("no address. Give --url https://HOST:5001 for CP or :5002 for AP, or set HOLDFAST_URL")
@@ -100,7 +105,10 @@ def _put(client: Client, given: argparse.Namespace) -> int:
     if given.value is None and not value:
         if re.search("=[^=]", given.key):
             raise ValueError("no value. Give KEY VALUE, not KEY=VALUE, or '' to store an empty value")
-        say(f"Warning: no value was given for {given.key!r} and standard input is empty. If you mean an empty value, give '' as the value.")
+        say(
+            f"Warning: no value was given for {given.key!r} and standard input is empty. "
+            "If you mean an empty value, give '' as the value."
+        )
     print(client.put(given.key, value, ttl=given.ttl, if_version=given.if_version, if_absent=given.if_absent))
     return 0
 
@@ -152,7 +160,10 @@ def _export(client: Client, given: argparse.Namespace) -> int:
 
 @contextlib.contextmanager
 def _output(name: str) -> Iterator[IO[bytes]]:
-    """Open the export's destination. A regular file appears only once it is complete, and only its owner can read it."""
+    """Open the export's destination.
+
+    A regular file appears only once it is complete, and only its owner can read it.
+    """
     if name == "-" or name.startswith(("/dev/std", "/dev/fd/")) or (os.path.exists(name) and not os.path.isfile(name)):
         with open(sys.stdout.fileno() if name == "-" else name, "wb", closefd=name != "-") as stream:
             yield stream
@@ -161,7 +172,9 @@ def _output(name: str) -> Iterator[IO[bytes]]:
     try:
         descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
     except OSError as error:
-        raise ValueError(f"cannot create the file {name}: {error.strerror}. If it is a key prefix, give it with --prefix") from None
+        raise ValueError(
+            f"cannot create the file {name}: {error.strerror}. If it is a key prefix, give it with --prefix"
+        ) from None
     try:
         with open(descriptor, "wb") as file:
             yield file
@@ -195,11 +208,14 @@ def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> 
                 extremes = [min([record.key, *extremes]), max([record.key, *extremes])]
     except BadFile as error:
         if not (isinstance(error, Incomplete) and given.allow_incomplete):
-            fix = " Export it again, or add --allow-incomplete to import the keys that it has." * isinstance(error, Incomplete)
+            fix = " Export it again, or add --allow-incomplete to import the keys that it has." * isinstance(
+                error, Incomplete
+            )
             raise BadFile(f"cannot import {given.source}: {error}.{fix}") from None
         say(f"Warning about {given.source}: {error}.")
     job.progress.start(progress.count)
-    job.check_access(extremes)  # a token prefix that covers the smallest and the largest key covers every key between them
+    # a token prefix that covers the smallest and the largest key covers every key between them
+    job.check_access(extremes)
 
 
 def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
@@ -209,8 +225,12 @@ def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
 
 @contextlib.contextmanager
 def _seekable(name: str) -> Iterator[IO[bytes]]:
-    """Open the import's source as a seekable file. The import reads it twice, so a pipe is copied to a temporary file."""
-    if re.search("[:@=]", name) and not os.path.exists(name):  # omit the name from the message: it may be a URL with a password
+    """Open the import's source as a seekable file.
+
+    The import reads it twice, so a pipe is copied to a temporary file.
+    """
+    # omit the name from the message: it may be a URL with a password
+    if re.search("[:@=]", name) and not os.path.exists(name):
         raise BadFile(f"the source is neither a file nor a URL that starts with {', '.join(redis_url.SCHEMES)}")
     with open(_stdin().fileno() if name == "-" else name, "rb", closefd=name != "-") as file:
         if file.seekable() and file.tell() == 0:

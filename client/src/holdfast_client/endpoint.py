@@ -1,6 +1,7 @@
 """Sends one request to one URL, over a pool of connections.
 
-Built on http.client because that separates connecting from sending: only a request that was never sent is certain to have had no effect.
+Built on http.client because that separates connecting from sending: only a request that was never sent is certain to
+have had no effect.
 """
 
 import contextlib
@@ -26,8 +27,8 @@ CP_PORT = 5001
 CONNECT_SECONDS = 2.0
 #: How long the check for a wrong scheme waits. A server without TLS may never answer a handshake.
 PROBE_SECONDS = 0.5
-#: How long an idle connection may be reused. This is well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the
-#: edge closes the connection.
+#: How long an idle connection may be reused. This is well below the edge's keep-alive timeout of 60 s, so that no write
+#: is sent just as the edge closes the connection.
 IDLE_SECONDS = 20.0
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 #: OpenSSL's reasons, depending on its version, for a handshake that was answered in plain text.
@@ -76,7 +77,13 @@ class Endpoint:
     def __init__(self, url: str, tls: ssl.SSLContext) -> None:
         try:
             parts = urlsplit(url if "://" in url else f"https://{url}")
-            if parts.scheme not in ("http", "https") or not parts.hostname or parts.path.strip("/") or parts.query or parts.port == 0:
+            if (
+                parts.scheme not in ("http", "https")
+                or not parts.hostname
+                or parts.path.strip("/")
+                or parts.query
+                or parts.port == 0
+            ):
                 raise ValueError
             parts.hostname.encode("idna")
         except ValueError:
@@ -89,20 +96,24 @@ class Endpoint:
         self._answered = False
         self._addresses = Addresses(self._host, self._port)
         self._idle: deque[_Connection] = deque()
-        #: Identifies the current generation of connections. Each failure starts a new one, and older connections are not reused.
+        #: Identifies the current generation of connections. Each failure starts a new one, and older connections are
+        #: not reused.
         self._generation = object()
         self._pid = os.getpid()
 
-    def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float, silence: float) -> Response:
+    def send(
+        self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float, silence: float
+    ) -> Response:
         """Send one request. Raises Unavailable if it was not sent, and OutcomeUnknown if it got no complete response.
 
-        `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected. If the URL has the
-        wrong scheme, the error's code is "scheme", and a proxy's refusal raises Refused.
+        `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected. If
+        the URL has the wrong scheme, the error's code is "scheme", and a proxy's refusal raises Refused.
         """
         connection = self._reuse() or self._connect(seconds)
         try:
             connection.http.sock.settimeout(min(seconds, silence))
-            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # a refusal may arrive before a large body has been sent
+            # a refusal may arrive before a large body has been sent
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
                 connection.http.request(method, target, body, headers)
             received = connection.http.getresponse()
             response = Response(received.status, received.headers, received.read())
@@ -167,17 +178,27 @@ class Endpoint:
                     break
         except OSError as error:
             raise Unavailable(f"cannot resolve {self.url}: {error}") from None
-        # Ignore unroutable addresses, such as IPv6 on an IPv4 network, so that a wrong CA is still reported as a certificate error.
+        # Ignore unroutable addresses, such as IPv6 on an IPv4 network, so that a wrong CA is still reported as a
+        # certificate error.
         routable = [error for error in errors.values() if error.errno not in NO_ROUTE]
         # A name such as localhost may also have an address at which nothing listens.
         listening = [error for error in routable if not isinstance(error, ConnectionRefusedError)]
         if listening and not self._answered and all(getattr(error, "reason", "") in NOT_TLS for error in listening):
             raise Unavailable(self._wrong_scheme(), "scheme")
-        code = "certificate" if routable and all(isinstance(error, ssl.SSLCertVerificationError) for error in routable) else ""
-        raise Unavailable(f"cannot connect to {self.url}: " + ", ".join(f"{error} at {ip}" for ip, error in errors.items()), code)
+        code = (
+            "certificate"
+            if routable and all(isinstance(error, ssl.SSLCertVerificationError) for error in routable)
+            else ""
+        )
+        raise Unavailable(
+            f"cannot connect to {self.url}: " + ", ".join(f"{error} at {ip}" for ip, error in errors.items()), code
+        )
 
     def _needs_tls(self, address: Address, seconds: float) -> bool:
-        """Whether this http:// URL leads to a TLS server. An edge just closes a plain connection, so only a handshake can tell."""
+        """Whether this http:// URL leads to a TLS server.
+
+        An edge just closes a plain connection, so only a handshake can tell.
+        """
         if self._tls or self._answered:
             return False
         try:
@@ -186,13 +207,16 @@ class Endpoint:
                 plain.connect(address.sockaddr)
                 ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(plain, server_hostname=self._host).close()
         except OSError as error:
-            return isinstance(error, ssl.SSLCertVerificationError)  # the context trusts no CA, so any certificate raises this
+            # the context trusts no CA, so any certificate raises this
+            return isinstance(error, ssl.SSLCertVerificationError)
         return True
 
     def _wrong_scheme(self) -> str:
         address = f"[{self._host}]:{self._port}" if ":" in self._host else f"{self._host}:{self._port}"
         if self._tls:
-            return f"{self.url} does not use TLS. Check the port or, if the service runs without TLS, use http://{address}"
+            return (
+                f"{self.url} does not use TLS. Check the port or, if the service runs without TLS, use http://{address}"
+            )
         return f"{self.url} requires TLS. Use https://{address}"
 
     def _open(self, address: Address, seconds: float) -> http.client.HTTPConnection:
@@ -215,7 +239,8 @@ class Endpoint:
 
 def _was_closed(connection: http.client.HTTPConnection) -> bool:
     """Whether the peer has closed this idle connection. Nothing else makes an idle connection readable."""
-    if not hasattr(select, "poll"):  # Windows has no poll. Elsewhere, avoid select, which fails on descriptors above 1023
+    # Windows has no poll. Elsewhere, avoid select, which fails on descriptors above 1023
+    if not hasattr(select, "poll"):
         return bool(select.select([connection.sock], [], [], 0)[0])
     poll = select.poll()
     poll.register(connection.sock, select.POLLIN)

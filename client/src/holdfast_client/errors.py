@@ -1,12 +1,15 @@
 """The client's exceptions.
 
-A write that raises anything but OutcomeUnknown was not applied. LockLost says only that the lease is over, not whether anything was
-written.
+A write that raises anything but OutcomeUnknown was not applied. LockLost says only that the lease is over, not whether
+anything was written.
 """
 
 
 class HoldfastError(Exception):
-    """The base class of the client's errors. `code` and `reason` come from the service's error response, if there was one."""
+    """The base class of the client's errors.
+
+    `code` and `reason` come from the service's error response, if there was one.
+    """
 
     def __init__(self, message: str, code: str = "", reason: str = "") -> None:
         super().__init__(message)

@@ -1,6 +1,8 @@
-"""The export format: JSON lines between a header and a trailer that counts them, so that a truncated file is recognized.
+"""The export format: JSON lines between a header and a trailer that counts them, so that a truncated file is
+recognized.
 
-The reader also accepts exports converted by other tools: gzip, UTF-16, a byte-order mark, any line endings, indented JSON, or a JSON array.
+The reader also accepts exports converted by other tools: gzip, UTF-16, a byte-order mark, any line endings, indented
+JSON, or a JSON array.
 """
 
 import base64
@@ -21,8 +23,8 @@ HEADER, TRAILER = "holdfast_export", "end_of_export"
 FIELDS = ("key", "value", "value_base64", "expires", "ttl", "version")
 #: The fields of a `consul kv export` record, whose value is Base64.
 CONSUL_FIELDS = {"key", "flags", "value"}
-#: Conversion hints for other tools' formats, keyed by a field that identifies the format. Without a hint, a user might just remove the
-#: unknown fields, and import the Base64 values as text.
+#: Conversion hints for other tools' formats, keyed by a field that identifies the format. Without a hint, a user might
+#: just remove the unknown fields, and import the Base64 values as text.
 BASE64_SOURCES = {
     "flags": "If this is from Consul, its values are Base64. Convert it with: jq '.[] | {key, value_base64: .value}'",
     "LockIndex": (
@@ -60,7 +62,10 @@ class Record:
 
 
 def write(entries: Iterable[Entry], prefix: str, file: IO[bytes] | gzip.GzipFile) -> int:
-    """Write an export and return the number of keys. The output is ASCII, so it survives a shell that converts encodings."""
+    """Write an export and return the number of keys.
+
+    The output is ASCII, so it survives a shell that converts encodings.
+    """
 
     def line(fields: dict[str, Any]) -> None:
         file.write(json.dumps(fields).encode() + b"\n")
@@ -72,7 +77,14 @@ def write(entries: Iterable[Entry], prefix: str, file: IO[bytes] | gzip.GzipFile
             value = {"value": entry.value.decode()}
         except UnicodeDecodeError:
             value = {"value_base64": base64.b64encode(entry.value).decode()}
-        line({"key": entry.key, **value, **({} if entry.expires is None else {"expires": entry.expires}), "version": entry.version})
+        line(
+            {
+                "key": entry.key,
+                **value,
+                **({} if entry.expires is None else {"expires": entry.expires}),
+                "version": entry.version,
+            }
+        )
         count += 1
     line({TRAILER: True, "keys": count})
     return count
@@ -89,7 +101,10 @@ def read(file: IO[bytes]) -> Iterator[Record]:
             for line, fields in _objects(text):
                 if HEADER in fields:
                     if fields[HEADER] != 1:
-                        raise BadFile(f"line {line}: {HEADER} is {fields[HEADER]!r}, not 1: the file was edited, or needs a newer client")
+                        raise BadFile(
+                            f"line {line}: {HEADER} is {fields[HEADER]!r}, not 1: "
+                            "the file was edited, or needs a newer client"
+                        )
                     headers += 1
                 elif TRAILER in fields:
                     if not isinstance(fields.get("keys"), int | float):
@@ -125,7 +140,8 @@ def key_fault(key: str) -> str:
 def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
     """Wrap `file` as text, detecting gzip and the encoding.
 
-    Leaves `file` open. Invalid UTF-8 becomes surrogates, so that the record which contains it is reported with its line.
+    Leaves `file` open. Invalid UTF-8 becomes surrogates, so that the record which contains it is reported with its
+    line.
     """
     file.seek(0)
     compressed = file.read(2) == b"\x1f\x8b"
@@ -142,12 +158,19 @@ def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
 
 
 def _objects(text: io.TextIOWrapper) -> Iterator[tuple[int, dict[str, Any]]]:
-    """Yield (starting line number, object) for each JSON object. Holds only one in memory, even if all are on one line."""
+    """Yield (starting line number, object) for each JSON object.
+
+    Holds only one in memory, even if all are on one line.
+    """
     decode = json.JSONDecoder(object_pairs_hook=_unique).raw_decode
     buffer, at, line, open_arrays = "", 0, 1, 0
     while True:
         skipped = found[0] if (found := _BETWEEN_RECORDS.match(buffer, at)) else ""
-        at, line, open_arrays = at + len(skipped), line + skipped.count("\n"), open_arrays + skipped.count("[") - skipped.count("]")
+        at, line, open_arrays = (
+            at + len(skipped),
+            line + skipped.count("\n"),
+            open_arrays + skipped.count("[") - skipped.count("]"),
+        )
         if buffer[at : at + 1] not in ("{", ""):
             raise BadFile(f'line {line}: expected a JSON object such as {{"key": "k", "value": "v"}}')
         try:
@@ -185,7 +208,9 @@ def _record(fields: dict[str, Any], line: int) -> Record:
             raise bad("Holdfast cannot store Consul's flags. To drop them, convert the file with: jq 'map(.flags = 0)'")
         fields = {"key": fields["key"], "value_base64": fields["value"]}
     if unknown := [name for name in fields if name not in FIELDS]:
-        hint = next((text for name, text in BASE64_SOURCES.items() if name in fields), f"The fields are {', '.join(FIELDS)}")
+        hint = next(
+            (text for name, text in BASE64_SOURCES.items() if name in fields), f"The fields are {', '.join(FIELDS)}"
+        )
         raise bad(f"unknown field {unknown[0]!r}. {hint}")
     key, text, encoded, expires, ttl = (fields.get(name) for name in FIELDS[:5])
     if fault := key_fault(key) if isinstance(key, str) else '"key" must be a string':
@@ -195,13 +220,17 @@ def _record(fields: dict[str, Any], line: int) -> Record:
     try:
         value = base64.b64decode("".join(str(encoded).split()), validate=True) if text is None else text.encode()
     except ValueError:
-        raise bad("the value is not Base64" if text is None else "the value is not valid UTF-8. Save the file as UTF-8") from None
+        raise bad(
+            "the value is not Base64" if text is None else "the value is not valid UTF-8. Save the file as UTF-8"
+        ) from None
     now = time.time()
     if ttl is not None:
         if expires is not None or type(ttl) not in (int, float) or not 0 < ttl <= MAX_TTL_SECONDS:
             raise bad(f'"ttl" must be a number of seconds above 0 and up to {MAX_TTL_SECONDS}, and excludes "expires"')
         expires = (now + ttl) * 1000
-    elif expires is not None and (type(expires) not in (int, float) or not 1e11 < expires < (now + 2 * MAX_TTL_SECONDS) * 1000):
+    elif expires is not None and (
+        type(expires) not in (int, float) or not 1e11 < expires < (now + 2 * MAX_TTL_SECONDS) * 1000
+    ):
         # A time in Unix seconds would be read as long expired.
         raise bad('"expires" must be a number of Unix milliseconds, such as 1800000000000')
     return Record(str(key), value, expires, line)

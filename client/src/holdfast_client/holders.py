@@ -1,7 +1,7 @@
 """Tracks which thread and process each lease of one Lock object belongs to.
 
-There can be several: a thread may still be working after its lease has expired and another thread has acquired the lock. It must not
-renew or release its successor's lease, or get its fencing token.
+There can be several: a thread may still be working after its lease has expired and another thread has acquired the
+lock. It must not renew or release its successor's lease, or get its fencing token.
 
 Thread-safe without a mutex, because a fork or a signal handler could find one held.
 """
@@ -15,7 +15,10 @@ from dataclasses import dataclass, field
 
 @dataclass
 class Lease:
-    """One acquisition. `released` and `lost_in` are never reset, so a slow renewal in another thread cannot revive it."""
+    """One acquisition.
+
+    `released` and `lost_in` are never reset, so a slow renewal in another thread cannot revive it.
+    """
 
     value: bytes = b""
     token: str = ""
@@ -39,7 +42,9 @@ class Lease:
 
 @dataclass(eq=False)
 class _Holder:
-    """Ties a thread to a lease: until it leaves the `with` block if `in_block`, and otherwise until any thread releases the lease."""
+    """Ties a thread to a lease: until it leaves the `with` block if `in_block`, and otherwise until any thread releases
+    the lease.
+    """
 
     lease: Lease
     in_block: bool = False
@@ -60,15 +65,22 @@ class Holders:
         return None
 
     def current(self) -> Lease:
-        """The lease that a call acts on: the thread's own, or else the latest, so that other threads can renew and release it."""
+        """The lease that a call acts on: the thread's own, or else the latest, so that other threads can renew and
+        release it.
+        """
         return self.own() or self._latest
 
     def add(self, lease: Lease) -> None:
-        """Record that the calling thread was granted `lease`. It replaces a lease that this thread had, or found lost."""
+        """Record that the calling thread was granted `lease`.
+
+        It replaces a lease that this thread had, or found lost.
+        """
         self._latest, caller = lease, threading.current_thread()
         running = threading.enumerate()
         for holder in self._holders.copy():
-            if not holder.in_block and (holder.lease.released or holder.thread is caller or holder.thread not in running):
+            if not holder.in_block and (
+                holder.lease.released or holder.thread is caller or holder.thread not in running
+            ):
                 self._remove(holder)
             elif caller in (holder.thread, holder.lease.lost_in) and not holder.lease.inherited:
                 holder.lease = lease
@@ -81,11 +93,16 @@ class Holders:
     def leaving_block(self) -> Iterator[Lease]:
         """End the calling thread's block, and tie the thread to that block's lease meanwhile.
 
-        A thread pool may leave a block in another thread than it entered. The oldest block then ends, which is never a successor's.
+        A thread pool may leave a block in another thread than it entered. The oldest block then ends, which is never a
+        successor's.
         """
         blocks = [holder for holder in self._holders.copy() if holder.in_block and not holder.leaving]
         own = [holder for holder in blocks if holder.thread is threading.current_thread()]
-        ending = own[-1] if own else next((holder for holder in blocks if not holder.lease.inherited), _Holder(self.current()))
+        ending = (
+            own[-1]
+            if own
+            else next((holder for holder in blocks if not holder.lease.inherited), _Holder(self.current()))
+        )
         self._holders.append(leaving := _Holder(ending.lease, in_block=True, leaving=True))
         self._remove(ending)
         try:

@@ -23,7 +23,10 @@ KEY_HEADER = "Holdfast-Key"
 
 @dataclass(frozen=True)
 class Entry:
-    """A key with its value and version. `expires` is in Unix milliseconds. Only AP reads report `stale` and `read_your_writes`."""
+    """A key with its value and version.
+
+    `expires` is in Unix milliseconds. Only AP reads report `stale` and `read_your_writes`.
+    """
 
     key: str
     value: bytes
@@ -64,7 +67,8 @@ class Keyspace:
             raise parameters.WrongType.of("token", "a str", token)
         self._transport = Transport(list(dict.fromkeys(urls)), token, ca_file)
         self._options = Options(parameters.seconds("timeout", timeout))
-        #: Sent with each request for a key. Outside a session it is empty, which tells the service not to create a cookie session.
+        #: Sent with each request for a key. Outside a session it is empty, which tells the service not to create a
+        #: cookie session.
         self.session_token = ""
         self._session_lock: threading.Lock | None = None
 
@@ -104,14 +108,19 @@ class Keyspace:
         if_absent: bool = False,
         idempotent: bool = False,
     ) -> str:
-        """Store a value and return its version. `ttl` is in seconds; without it the key does not expire. Conditions need CP.
+        """Store a value and return its version.
 
-        `idempotent` allows a retry after an unknown outcome. The write may then be applied twice, and overwrite another in between.
+        `ttl` is in seconds; without it the key does not expire. Conditions need CP.
+
+        `idempotent` allows a retry after an unknown outcome. The write may then be applied twice, and overwrite another
+        in between.
         """
         if not isinstance(value, bytes | str):
             raise TypeError(f"a value is bytes or str, not {type(value).__name__}")
         query = "" if ttl is None else f"?ttl={parameters.seconds('ttl', ttl):.3f}"
-        return self._write("PUT", key, query, value.encode() if isinstance(value, str) else value, if_version, if_absent, idempotent)
+        return self._write(
+            "PUT", key, query, value.encode() if isinstance(value, str) else value, if_version, if_absent, idempotent
+        )
 
     def delete(self, key: str, *, if_version: str | None = None, idempotent: bool = False) -> None:
         """Delete a key. Without `if_version`, this succeeds even if the key is absent."""
@@ -123,12 +132,20 @@ class Keyspace:
         The cursor is None on the last page. Each entry's value is empty unless `values` is true.
         """
         cursor = b"" if after is None else parameters.key_part("after", after)
-        query = urlencode({"prefix": parameters.key_part("prefix", prefix), "after": cursor, "values": str(values).lower()})
+        query = urlencode(
+            {"prefix": parameters.key_part("prefix", prefix), "after": cursor, "values": str(values).lower()}
+        )
         found = self._transport.request("GET", f"/v1/kv?{query}", None, {}, self._options, repeatable=True).json()
         if "items" not in found:
             raise Refused("the response is not a listing: the address is not Holdfast's")
         entries = [
-            Entry(item["key"], base64.b64decode(item.get("value_base64", "")), item["version"], item["expires"], found["stale"])
+            Entry(
+                item["key"],
+                base64.b64decode(item.get("value_base64", "")),
+                item["version"],
+                item["expires"],
+                found["stale"],
+            )
             for item in found["items"]
         ]
         return entries, found["next"]
@@ -141,31 +158,50 @@ class Keyspace:
             yield from entries
 
     def _with_options(self, **changes: Any) -> Self:
-        """Return a client with different retry options that shares this client's connections. Internal to this package."""
+        """Return a client with different retry options that shares this client's connections.
+
+        Internal to this package.
+        """
         other = copy.copy(self)
         other._options = replace(self._options, **changes)
         return other
 
     def _write(
-        self, method: str, key: str, query: str, body: bytes | None, if_version: str | None, if_absent: bool, idempotent: bool
+        self,
+        method: str,
+        key: str,
+        query: str,
+        body: bytes | None,
+        if_version: str | None,
+        if_absent: bool,
+        idempotent: bool,
     ) -> str:
         if isinstance(if_version, bytes):
             if_version = if_version.decode("latin-1")
-        headers = ({} if if_version is None else {"If-Match": f'"{if_version}"'}) | ({"If-None-Match": "*"} if if_absent else {})
-        # if_version makes a retry safe, because a version matches at most once. if_absent does not: the key can become absent again.
+        headers = ({} if if_version is None else {"If-Match": f'"{if_version}"'}) | (
+            {"If-None-Match": "*"} if if_absent else {}
+        )
+        # if_version makes a retry safe, because a version matches at most once. if_absent does not: the key can become
+        # absent again.
         repeatable = idempotent or if_version is not None
-        with self._session_lock or contextlib.nullcontext():  # serialize a session's writes: each session token builds on the previous one
+        # serialize a session's writes: each session token builds on the previous one
+        with self._session_lock or contextlib.nullcontext():
             response = self._request(method, key, query, body, headers, repeatable)
             if self._session_lock:
                 self.session_token = response.headers.get(SESSION_HEADER, self.session_token)
         fields = response.json()
         if not fields.get("version"):
             raise OutcomeUnknown("the response has no version: the address is not Holdfast's")
-        if "key" in fields and fields["key"] != parameters.key(key).decode(errors="replace"):  # older releases ignore KEY_HEADER
-            raise OutcomeUnknown(f"a proxy changed the key {key!r} to {fields['key']!r}. Make it pass the path unchanged", "bad_key")
+        # older releases ignore KEY_HEADER
+        if "key" in fields and fields["key"] != parameters.key(key).decode(errors="replace"):
+            raise OutcomeUnknown(
+                f"a proxy changed the key {key!r} to {fields['key']!r}. Make it pass the path unchanged", "bad_key"
+            )
         return str(fields["version"])
 
-    def _request(self, method: str, key: str, query: str, body: bytes | None, headers: dict[str, str], repeatable: bool) -> Response:
+    def _request(
+        self, method: str, key: str, query: str, body: bytes | None, headers: dict[str, str], repeatable: bool
+    ) -> Response:
         encoded = quote(parameters.key(key), safe="")
         headers = headers | {KEY_HEADER: encoded, SESSION_HEADER: self.session_token}
         return self._transport.request(method, f"/v1/kv/{encoded}{query}", body, headers, self._options, repeatable)

@@ -1,8 +1,9 @@
 """A lock stored as an expiring key. It is acquired with if_absent, then renewed and released with if_version.
 
-If a write's outcome is unknown, the client reads the key back. Finding the value of its own acquisition would not prove that it held the
-lock throughout: a delayed create can be applied at any time, even after another client has held the lock. Renewals therefore store a second
-unique value. Only writes with if_version store that value, so finding it proves that the lock was held without a break.
+If a write's outcome is unknown, the client reads the key back. Finding the value of its own acquisition would not prove
+that it held the lock throughout: a delayed create can be applied at any time, even after another client has held the
+lock. Renewals therefore store a second unique value. Only writes with if_version store that value, so finding it proves
+that the lock was held without a break.
 """
 
 import contextlib
@@ -19,15 +20,24 @@ from datetime import timedelta
 from typing import Self
 
 from . import keeper, parameters, waiting
-from .errors import ConditionFailed, HoldfastError, LockBusy, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
+from .errors import (
+    ConditionFailed,
+    HoldfastError,
+    LockBusy,
+    LockLost,
+    LockTimeout,
+    OutcomeUnknown,
+    RateLimited,
+    Unavailable,
+)
 from .holders import Holders, Lease
 from .keyspace import Keyspace, entry_of
 from .transport import MAX_BACKOFF_SECONDS
 
 #: The longest pause between polls. With it, a holder and two waiters stay below a rate limit of 1,000 requests an hour.
 MAX_POLL_SECONDS = 15.0
-#: Even if `wait` is nearly over, a request gets MIN_REQUEST_SECONDS, enough to skip a dead edge. In total, requests may overrun `wait` by
-#: OVERRUN_SECONDS.
+#: Even if `wait` is nearly over, a request gets MIN_REQUEST_SECONDS, enough to skip a dead edge. In total, requests may
+#: overrun `wait` by OVERRUN_SECONDS.
 MIN_REQUEST_SECONDS, OVERRUN_SECONDS = 3.0, 6.0
 #: How many times a renewal or release tries its write.
 ATTEMPTS = 3
@@ -59,11 +69,13 @@ class _Call:
 class Lock:
     """A lock with a lease of `ttl` seconds. Nothing renews it in the background.
 
-    Threads that share the object take turns, and each acts on the lease that it acquired. A thread that has none acts on the latest, so
-    it can renew or release for the holder. A forked child does not release its parent's lease by leaving the `with` block.
+    Threads that share the object take turns, and each acts on the lease that it acquired. A thread that has none acts
+    on the latest, so it can renew or release for the holder. A forked child does not release its parent's lease by
+    leaving the `with` block.
 
-    `token` is the fencing token: a string that is larger with every grant. A paused process or an unplanned failover can leave two clients
-    believing that they hold the lock, so the protected resource must refuse a token smaller than the largest it has seen.
+    `token` is the fencing token: a string that is larger with every grant. A paused process or an unplanned failover
+    can leave two clients believing that they hold the lock, so the protected resource must refuse a token smaller than
+    the largest it has seen.
     """
 
     def __init__(
@@ -112,8 +124,8 @@ class Lock:
     def acquire(self) -> str:
         """Acquire the lock and return the fencing token.
 
-        Raises LockTimeout once `wait` has passed; it is a LockBusy if another holder was the cause. Raises Unavailable if an outage
-        outlasts the client's timeout, and RuntimeError if this thread holds the lock already.
+        Raises LockTimeout once `wait` has passed; it is a LockBusy if another holder was the cause. Raises Unavailable
+        if an outage outlasts the client's timeout, and RuntimeError if this thread holds the lock already.
 
         Raises OutcomeUnknown instead if an attempt was not confirmed. That attempt may block the lock for one `ttl`.
         """
@@ -123,7 +135,8 @@ class Lock:
         try:
             with self._tracking_writes(call := _Call("acquisition", lease)):
                 lease.token = lease.version = self._wait_for_grant(call)
-        except (LockUnavailable, LockRateLimited) as error:  # a caller that catches LockTimeout may take these for a busy lock
+        except (LockUnavailable, LockRateLimited) as error:
+            # a caller that catches LockTimeout may take these for a busy lock
             log.warning("Holdfast was unavailable or rate-limited, so the lock may be free: %s", error)
             raise
         lease.value = _unique_value()
@@ -131,7 +144,10 @@ class Lock:
         return lease.token
 
     def renew(self) -> None:
-        """Restart the lease, keeping the fencing token. Raises LockLost. After any other error, the previous lease remains valid."""
+        """Restart the lease, keeping the fencing token.
+
+        Raises LockLost. After any other error, the previous lease remains valid.
+        """
         lease = self._holders.current()
         with self._tracking_writes(call := _Call("renewal", lease)):
             for _ in range(ATTEMPTS):
@@ -149,7 +165,10 @@ class Lock:
         raise LockLost(f"the lock {self._name} has expired or was taken")
 
     def release(self) -> None:
-        """Release the lock. Raises LockLost if it had already been lost. If the service is unreachable, the lock expires by itself."""
+        """Release the lock.
+
+        Raises LockLost if it had already been lost. If the service is unreachable, the lock expires by itself.
+        """
         lease = self._holders.current()
         version, in_time = lease.version if lease.held else "", _remaining(lease) > 0
         lease.released = True
@@ -170,7 +189,9 @@ class Lock:
 
     @contextlib.contextmanager
     def _tracking_writes(self, call: _Call) -> Iterator[None]:
-        """Convert errors to OutcomeUnknown once a write may have been applied, because other errors promise that nothing was written."""
+        """Convert errors to OutcomeUnknown once a write may have been applied, because other errors promise that
+        nothing was written.
+        """
         try:
             yield
         except HoldfastError as error:
@@ -181,7 +202,10 @@ class Lock:
 
     def _wait_for_grant(self, call: _Call) -> str:
         polling_since, first = time.monotonic(), True
-        deadline, timed_out = polling_since + self._wait, f"the lock {self._name} was not acquired within {self._wait} s"
+        deadline, timed_out = (
+            polling_since + self._wait,
+            f"the lock {self._name} was not acquired within {self._wait} s",
+        )
         while True:
             limited: RateLimited | None = None
             try:
@@ -234,11 +258,16 @@ class Lock:
         return self._client._with_options(timeout=seconds, wait_out_rate_limit=False)
 
     def _put(self, call: _Call, client: Keyspace, version: str | None) -> str:
-        """Create or renew the lock's key. Return the new version, or "" unless the write was confirmed before its lease ran out."""
+        """Create or renew the lock's key.
+
+        Return the new version, or "" unless the write was confirmed before its lease ran out.
+        """
         ends = _lease_clock() + self.ttl
         call.lease.ends = min(call.lease.ends, ends)  # the caller may have lowered the ttl
         try:
-            version = client.put(self.key, call.lease.value, ttl=self.ttl, if_version=version, if_absent=version is None)
+            version = client.put(
+                self.key, call.lease.value, ttl=self.ttl, if_version=version, if_absent=version is None
+            )
         except ConditionFailed:
             return ""
         except OutcomeUnknown as error:
@@ -252,7 +281,10 @@ class Lock:
         return version
 
     def _held_version(self, lease: Lease, confirmed: str) -> str:
-        """Return the key's version if we still hold the lock, either at version `confirmed` or through a later renewal. Otherwise ""."""
+        """Return the key's version if we still hold the lock, either at version `confirmed` or through a later renewal.
+
+        Otherwise "".
+        """
         # If-Match lets the read use the rate limit's reserve, which waiters cannot exhaust.
         entry = self._client._get(self.key, {"If-Match": "*"})
         return entry.version if entry and (entry.version == confirmed or entry.value == lease.value) else ""

@@ -9,7 +9,10 @@ log = logging.getLogger(__name__)
 
 
 class WrongType(TypeError, ValueError):
-    """Also a ValueError, which earlier releases raised for a `ttl` given as text. Never shows the value, which may be a secret."""
+    """Also a ValueError, which earlier releases raised for a `ttl` given as text.
+
+    Never shows the value, which may be a secret.
+    """
 
     @classmethod
     def of(cls, name: str, expected: str, given: object) -> "WrongType":
@@ -24,7 +27,9 @@ def key(given: object) -> bytes:
 
 
 def key_part(name: str, given: object) -> bytes:
-    """Return a prefix or a cursor in UTF-8. An object with a text form of its own, such as a number, UUID or path, stands for that text.
+    """Return a prefix or a cursor in UTF-8.
+
+    An object with a text form of its own, such as a number, UUID or path, stands for that text.
 
     None is not the empty prefix: a loop that deletes what it lists would then delete every key.
     """

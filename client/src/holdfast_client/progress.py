@@ -25,7 +25,10 @@ class Progress:
         if now - self._shown >= (LIVE_SECONDS if self._live else LOG_SECONDS):
             self._shown, rate = now, self.count / (now - self._started)
             of = f" of {self._total:,}" if self._total else ""
-            say(f"{self._verb} {self.count:,}{of} keys, {rate:,.0f} a second{self.estimate()}", end="\r" if self._live else "\n")
+            say(
+                f"{self._verb} {self.count:,}{of} keys, {rate:,.0f} a second{self.estimate()}",
+                end="\r" if self._live else "\n",
+            )
 
     def estimate(self, wait: float = 0.0) -> str:
         """Return text such as ", about 5 min left", or "" if the total or the rate limit is unknown.
@@ -36,7 +39,9 @@ class Progress:
             return ""
         left = self._total - self.count
         if self.limits:
-            seconds = max([wait, *(left * window / requests for requests, window in self.limits if left > requests > 0)])
+            seconds = max(
+                [wait, *(left * window / requests for requests, window in self.limits if left > requests > 0)]
+            )
         else:
             seconds = left * (time.monotonic() - self._started) / max(self.count, 1)
         return f", about {duration(seconds)} left" if seconds else ""

@@ -1,6 +1,7 @@
 """Reads the strings of a Redis database or a whole Redis Cluster, with their TTLs. Sends only commands that read.
 
-A cluster is read one primary at a time, without following redirections: SCAN can miss a key that moves, so resharding is an error.
+A cluster is read one primary at a time, without following redirections: SCAN can miss a key that moves, so resharding
+is an error.
 """
 
 import contextlib
@@ -18,7 +19,10 @@ from .progress import say
 #: How many values are fetched, and held in memory, at once.
 BATCH = 64
 CLUSTER_SLOTS = 16384
-RESHARDING = "the Redis Cluster's slots are moving, so keys could be missed. Import again once `redis-cli --cluster check` passes"
+RESHARDING = (
+    "the Redis Cluster's slots are moving, so keys could be missed. "
+    "Import again once `redis-cli --cluster check` passes"
+)
 SINGLE_NODE = "or import from each primary with --single-node"
 
 Skip = Callable[[str, str], None]
@@ -54,7 +58,10 @@ def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Recor
             if options.pop("path", None):  # a Unix socket reaches only one node, so connect to the primaries over TCP
                 del options["connection_class"]
             addresses = sorted({(host or options.get("host", "localhost"), port) for host, port in announced})
-            say(f"Reading a Redis Cluster from its primaries: {', '.join(f'{host}:{port}' for host, port in addresses)}.")
+            say(
+                "Reading a Redis Cluster from its primaries: "
+                f"{', '.join(f'{host}:{port}' for host, port in addresses)}."
+            )
             fix = f" Every primary must be readable at that address. Import again, {SINGLE_NODE}"
             primaries = [connect(host=host, port=port) for host, port in addresses]
             before = _ownership(primaries)
@@ -80,7 +87,10 @@ def _optional(node: Any, *command: str) -> Any:
 
 
 def _primary_addresses(node: Any) -> set[tuple[str, int]] | None:
-    """Return the (host, port) of each primary, or None if `node` is not in a cluster. An empty host means the same host as `node`."""
+    """Return the (host, port) of each primary, or None if `node` is not in a cluster.
+
+    An empty host means the same host as `node`.
+    """
     ranges = _optional(node, "CLUSTER", "SLOTS")
     if ranges is not None:
         return {((primary[0] or b"").decode(), primary[1]) for _, _, primary, *_ in ranges}
@@ -93,25 +103,40 @@ def _primary_addresses(node: Any) -> set[tuple[str, int]] | None:
 
 
 def _ownership(primaries: list[Any]) -> list[list[bytes]]:
-    """Return the slot ranges that each primary reports for itself. Raises BadFile if a slot is unassigned or migrating."""
+    """Return the slot ranges that each primary reports for itself.
+
+    Raises BadFile if a slot is unassigned or migrating.
+    """
     lines = [line.split() for node in primaries for line in node.execute_command("CLUSTER", "NODES").splitlines()]
     owned = [fields[8:] for fields in lines if b"myself" in fields[2]]
     ranges = [each.split(b"-") for ranges in owned for each in ranges]
     if any(ends[0].startswith(b"[") for ends in ranges):
         raise BadFile(RESHARDING)
     if sum(int(ends[-1]) - int(ends[0]) + 1 for ends in ranges) != CLUSTER_SLOTS:
-        raise BadFile(f"the Redis Cluster's primaries do not cover all slots. Run `redis-cli --cluster check`, {SINGLE_NODE}")
+        raise BadFile(
+            f"the Redis Cluster's primaries do not cover all slots. Run `redis-cli --cluster check`, {SINGLE_NODE}"
+        )
     return owned
 
 
 def _warn_of_missing_keys(node: Any, database: int) -> None:
     info = _optional(node, "INFO")
     if info is None:
-        say(f"Warning: reading only database {database}. INFO is not allowed, so it is unknown whether others have keys.")
+        say(
+            f"Warning: reading only database {database}. "
+            "INFO is not allowed, so it is unknown whether others have keys."
+        )
         return
-    others = [f"{name} ({info[name]['keys']:,} keys)" for name in info if re.fullmatch(r"db\d+", name) and name != f"db{database}"]
+    others = [
+        f"{name} ({info[name]['keys']:,} keys)"
+        for name in info
+        if re.fullmatch(r"db\d+", name) and name != f"db{database}"
+    ]
     if others:
-        say(f"Warning: reading only database {database}, and leaving out {', '.join(others)}. Import each with redis://HOST:PORT/DB.")
+        say(
+            f"Warning: reading only database {database}, and leaving out {', '.join(others)}. "
+            "Import each with redis://HOST:PORT/DB."
+        )
     if info.get("master_link_status") == "down":
         say("Warning: this replica is disconnected from its primary, so keys may be missing or outdated.")
 

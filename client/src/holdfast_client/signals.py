@@ -1,4 +1,5 @@
-"""Turns the first SIGINT, SIGTERM or SIGHUP into KeyboardInterrupt, and ignores later ones so that the cleanup can finish.
+"""Turns the first SIGINT, SIGTERM or SIGHUP into KeyboardInterrupt, and ignores later ones so that the cleanup can
+finish.
 
 Signals often come in pairs: timeout(1) signals both the process and its group.
 """
@@ -15,7 +16,8 @@ def install() -> None:
     _received = False
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):
         number = getattr(signal, name, None)  # Windows has no SIGHUP
-        if number and signal.getsignal(number) != signal.SIG_IGN:  # an ignored signal, such as SIGHUP under nohup, stays ignored
+        # an ignored signal, such as SIGHUP under nohup, stays ignored
+        if number and signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, _interrupt)
 
 

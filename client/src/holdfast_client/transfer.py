@@ -16,7 +16,8 @@ from .progress import LOG_SECONDS, Progress, duration, say
 
 T = TypeVar("T")
 WRITTEN, EXPIRED, KEPT, TOO_LARGE = "written", "already expired", "already present", "too large"
-#: The limit on the total size of the values in flight. On a slow link, sending more at once would only make each request time out.
+#: The limit on the total size of the values in flight. On a slow link, sending more at once would only make each
+#: request time out.
 WINDOW_BYTES = 2 << 20
 
 
@@ -46,7 +47,10 @@ class Patience:
         if self._progress:
             self._progress.limits = error.limits
             estimate = self._progress.estimate(error.retry_after)
-        say(f"Rate limited; waiting {duration(error.retry_after)}{estimate}. A token made with --rate-limit unlimited is faster.")
+        say(
+            f"Rate limited; waiting {duration(error.retry_after)}{estimate}. "
+            "A token made with --rate-limit unlimited is faster."
+        )
 
 
 def entries(client: Client, prefix: str, values: bool, progress: Progress | None = None) -> Iterator[Entry]:
@@ -64,13 +68,16 @@ def entries(client: Client, prefix: str, values: bool, progress: Progress | None
 
 
 class Import:
-    """Writes records in parallel, but accounts for them in order, so that it can say exactly what was written if it stops."""
+    """Writes records in parallel, but accounts for them in order, so that it can say exactly what was written if it
+    stops.
+    """
 
     def __init__(self, client: Client, workers: int, keep_existing: bool) -> None:
         self._workers, self._keep_existing = workers, keep_existing
         self.progress = Progress("Imported")
         self._patience = Patience(self.progress)
-        # Wait out rate limits in Patience instead of in the client, so that each retry recomputes the key's remaining TTL.
+        # Wait out rate limits in Patience instead of in the client, so that each retry recomputes the key's remaining
+        # TTL.
         self._client = client._with_options(wait_out_rate_limit=False, stop=self._patience.stop)
         self._pool = ThreadPoolExecutor(workers)
         self._window: deque[tuple[Record, Future[str]]] = deque()
@@ -118,7 +125,8 @@ class Import:
         return (
             len(self._window) < 2 * self._workers
             and len(record.value) + sum(len(other.value) for other, _ in self._window) <= WINDOW_BYTES
-            and all(record.key != other.key for other, _ in self._window)  # never write one key concurrently: its last record must win
+            # never write one key concurrently: its last record must win
+            and all(record.key != other.key for other, _ in self._window)
         )
 
     def _write(self, record: Record) -> str:
@@ -164,7 +172,10 @@ class Import:
             return
         if self._window:
             first = self._window[0][0]
-            say(f"Stopped at {first.key!r}{f', line {first.line}' if first.line else ''}. Every key before it was processed.")
+            say(
+                f"Stopped at {first.key!r}{f', line {first.line}' if first.line else ''}. "
+                "Every key before it was processed."
+            )
         for record, future in self._window:
             error = CancelledError() if future.cancelled() else future.exception()
             if error is None:

@@ -19,7 +19,8 @@ MAX_BACKOFF_SECONDS = 1.0
 NOT_APPLIED = ("no_quorum", "fenced", "unavailable")
 #: How long an attempt waits for a silent edge, which leaves time to try the others.
 RESPONSE_SECONDS = 5.0
-#: The assumed upload rate, used to extend RESPONSE_SECONDS for a request with a body. Socket buffers and proxies hide the real progress.
+#: The assumed upload rate, used to extend RESPONSE_SECONDS for a request with a body. Socket buffers and proxies hide
+#: the real progress.
 UPLOAD_BYTES_PER_SECOND = 32_000
 
 
@@ -49,11 +50,19 @@ class Transport:
         self._authorization = {"Authorization": f"Bearer {token}"}
 
     def request(
-        self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], options: Options, repeatable: bool
+        self,
+        method: str,
+        target: str,
+        body: bytes | None,
+        headers: Mapping[str, str],
+        options: Options,
+        repeatable: bool,
     ) -> Response:
-        """Send a request with retries, and return a successful response, a conditional read's 304, or the 404 of a missing key.
+        """Send a request with retries, and return a successful response, a conditional read's 304, or the 404 of a
+        missing key.
 
-        Any other result raises a HoldfastError. `repeatable` allows a retry even if the request may already have been applied.
+        Any other result raises a HoldfastError. `repeatable` allows a retry even if the request may already have been
+        applied.
         """
         deadline, count = time.monotonic() + options.timeout, len(self._endpoints)
         unknown: OutcomeUnknown | None = None
@@ -65,7 +74,9 @@ class Transport:
             pause = 0.0 if attempts % count else backoff(attempts // count)
             try:
                 seconds = options.hold + max(deadline - time.monotonic(), 1.0)
-                response = endpoint.send(method, target, body, {**headers, **self._authorization}, seconds, allowances[number])
+                response = endpoint.send(
+                    method, target, body, {**headers, **self._authorization}, seconds, allowances[number]
+                )
                 if response.edge_failed:  # send later requests to the next edge, even if this request is not retried
                     self._preferred = (number + 1) % count
                 if response.status == 304 and method == "GET" and "If-None-Match" in headers:
@@ -85,12 +96,17 @@ class Transport:
                     if not repeatable:
                         raise
             except HoldfastError as error:
-                # Prefer an earlier OutcomeUnknown: that attempt may have been applied, and caused a condition to fail now.
+                # Prefer an earlier OutcomeUnknown: that attempt may have been applied, and caused a condition to fail
+                # now.
                 raise unknown or error from None
             last = failures[endpoint.url]
             if len(failures) == count and all(each.code == "certificate" for each in failures.values()):
-                raise unknown or Refused(f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code)
-            misconfigured = len(failures) == count and all(each.code in ("certificate", "scheme") for each in failures.values())
+                raise unknown or Refused(
+                    f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code
+                )
+            misconfigured = len(failures) == count and all(
+                each.code in ("certificate", "scheme") for each in failures.values()
+            )
             exhausted = options.hold or time.monotonic() + pause >= deadline
             if misconfigured or exhausted or (options.stop and options.stop.wait(pause)):
                 summary = Unavailable("; ".join(map(str, failures.values())), last.code, last.reason)

@@ -1,4 +1,7 @@
-"""Whom new firewall rules would lock out. Both the old and the new rules are read from role firewall's rendered text."""
+"""Whom new firewall rules would lock out.
+
+Both the old and the new rules are read from role firewall's rendered text.
+"""
 
 import ipaddress
 import re
@@ -11,7 +14,9 @@ RULE = re.compile(r'(?:saddr \{ (.*?) \} )?(tcp|udp) dport \{ (.*?) \} counter a
 #: Openings whose sources are the deployment's own hosts.
 BETWEEN_HOSTS = ("redis_node", "exporters", "certificates")
 #: Parts of the OS that listen, but work behind the firewall. `ss` shortens names to 15 characters.
-SYSTEM_PROGRAMS = re.compile(r"systemd-(network|resolve|timesyn)|dhclient|dhcpcd|NetworkManager|chronyd|ntpd|avahi-daemon")
+SYSTEM_PROGRAMS = re.compile(
+    r"systemd-(network|resolve|timesyn)|dhclient|dhcpcd|NetworkManager|chronyd|ntpd|avahi-daemon"
+)
 
 
 class Listener(TypedDict):
@@ -60,7 +65,9 @@ def _named(listeners: Sequence[Listener]) -> str:
 
 def _other_software(usage: Usage, new: list[Rule]) -> Iterator[Risk]:
     own = [rule for rule in new if rule.name not in BETWEEN_HOSTS]  # those would admit none of the program's users
-    if blocked := [one for one in usage["listeners"] if not _opens(own, one) and not SYSTEM_PROGRAMS.match(one["program"])]:
+    if blocked := [
+        one for one in usage["listeners"] if not _opens(own, one) and not SYSTEM_PROGRAMS.match(one["program"])
+    ]:
         fix = "Open these ports in firewall_extra_openings, or stop the programs."
         yield Risk(kind="software", message=f"The firewall would cut off other software: {_named(blocked)}. {fix}")
 
@@ -69,9 +76,12 @@ def _closed_ports(usage: Usage, old: list[Rule], new: list[Rule], needed: set[in
     closed = [one for one in usage["listeners"] if _opens(old, one) and not _opens(new, one)]
     if services := [one for one in closed if one["port"] in needed]:
         fix = (
-            "Check the host's groups and ports. firewall_openings replaces Holdfast's own list; to add a port, use firewall_extra_openings."
+            "Check the host's groups and ports. firewall_openings replaces Holdfast's own list; "
+            "to add a port, use firewall_extra_openings."
         )
-        yield Risk(kind="ports", message=f"The firewall would close ports of deployed services: {_named(services)}. {fix}")
+        yield Risk(
+            kind="ports", message=f"The firewall would close ports of deployed services: {_named(services)}. {fix}"
+        )
     if others := [one for one in closed if one not in services]:
         yield Risk(kind=None, message=f"The firewall will close ports that still have a listener: {_named(others)}.")
 
@@ -79,7 +89,9 @@ def _closed_ports(usage: Usage, old: list[Rule], new: list[Rule], needed: set[in
 def _locked_out_clients(usage: Usage, old: list[Rule], new: list[Rule]) -> Iterator[Risk]:
     # A host may leave the inventory. For those that stay, the rollout tests the connections.
     hosts = {str(network[0]) for rule in old if rule.name in BETWEEN_HOSTS for network in rule.networks}
-    lost = {source for source, port in usage["clients"] if _admits(old, source, port) and not _admits(new, source, port)}
+    lost = {
+        source for source, port in usage["clients"] if _admits(old, source, port) and not _admits(new, source, port)
+    }
     if clients := sorted(lost - hosts):
         fix = "Add their networks to served_networks."
         yield Risk(kind="clients", message=f"The firewall would lock out recent clients: {listed(clients)}. {fix}")

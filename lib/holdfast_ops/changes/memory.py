@@ -40,7 +40,9 @@ def _problems(node: Node, share: int, maxmemory: int, container: int, backlog: i
 
 
 def risks(nodes: Sequence[Node], host: int, maxmemory: int, container: int, backlog: int) -> list[Risk]:
-    found = (problem for node in nodes for problem in _problems(node, host // len(nodes), maxmemory, container, backlog))
+    found = (
+        problem for node in nodes for problem in _problems(node, host // len(nodes), maxmemory, container, backlog)
+    )
     return [Risk(kind="memory", message=problem) for problem in dict.fromkeys(found)]
 
 

@@ -1,6 +1,7 @@
 """Decides whether a region drill may inject its fault, and describes what it will break. Pure: no I/O.
 
-These checks add to the failover's own plan. That accepts any standby within the RPO, because in a disaster there is no better one.
+These checks add to the failover's own plan. That accepts any standby within the RPO, because in a disaster there is no
+better one.
 """
 
 from collections.abc import Mapping, Sequence
@@ -32,13 +33,20 @@ def _reached_an_instance(response: Record) -> bool:
 
 
 def drill_region_problems(
-    status: RegionStatus, active: str, health: Sequence[Sequence[Record]], without: Sequence[str], accepted_seconds: float
+    status: RegionStatus,
+    active: str,
+    health: Sequence[Sequence[Record]],
+    without: Sequence[str],
+    accepted_seconds: float,
 ) -> list[str]:
     """Why the standby could not take over within seconds.
 
-    `status` is its `holdfast region status`. `health` has, for each of its hosts, the edge's responses to GET /health in both modes.
+    `status` is its `holdfast region status`. `health` has, for each of its hosts, the edge's responses to GET /health
+    in both modes.
     """
-    problems = [_replica_problem(name, node, accepted_seconds) for name, node in status["nodes"].items() if name not in without]
+    problems = [
+        _replica_problem(name, node, accepted_seconds) for name, node in status["nodes"].items() if name not in without
+    ]
     if not accepted_seconds and not has_quorum(status["peers"], active):
         problems.append(f"it sees no quorum in {active}")
     if not any(all(map(_reached_an_instance, responses)) for responses in health):
@@ -52,16 +60,24 @@ def drill_region_steps(fault: str, active: str, standby: str, hosts: Sequence[st
     harm = {
         "power": f"POWER OFF {named}",
         "partition": f"CUT OFF {named} from its clients and all other hosts",
-        "link": f"CUT THE LINK from {named} to {standby} and the witness. Writes that it acknowledges from then on are LOST",
+        "link": (
+            f"CUT THE LINK from {named} to {standby} and the witness. Writes that it acknowledges from then on are LOST"
+        ),
         "none": f"FENCE {named}",
     }
     if fault == "power" and not can_power_on:
-        rollback = f"WARNING: drill_power_on_command is not set. If the drill stops early, nothing serves until you power on {active}"
+        rollback = (
+            "WARNING: drill_power_on_command is not set. "
+            f"If the drill stops early, nothing serves until you power on {active}"
+        )
     else:
         rollback = f"If the drill fails or is interrupted before the switch, {active} is brought back"
     return [
         harm[fault],
-        f"All requests fail until {standby} has taken over, and alerts are silenced. There is no standby until dr_failback or dr_follow",
+        (
+            f"All requests fail until {standby} has taken over, and alerts are silenced. "
+            "There is no standby until dr_failback or dr_follow"
+        ),
         rollback,
     ]
 

@@ -40,7 +40,8 @@ def _problems(edge: Edge, report: Record | None) -> list[str]:
             problems.append(f"{host} cannot reach {name}")
         elif (node["role"], node["state"]) != ("primary", "member") or node.get("problem"):
             problems.append(f"{name} is not a healthy voting member")
-        elif status["peers"] and not node["confirmed"]:  # without a second region, a restarted node needs no confirmation
+        elif status["peers"] and not node["confirmed"]:
+            # without a second region, a restarted node needs no confirmation
             problems.append(f"{name} has restarted and is not confirmed yet")
     for answer in report["edges"]:
         if answer.get("status") != 200 or str(answer.get("json", {}).get("zone")) != str(edge["zone"]):
@@ -53,21 +54,41 @@ def drill_zone_plan(
 ) -> ZoneDrillPlan | Refusal:
     """Returns the plan for a zone drill, or a refusal if the drill must not run.
 
-    `reports` has, for each reachable host, the results of `holdfast region status` and of its edge's CP and AP health checks.
+    `reports` has, for each reachable host, the results of `holdfast region status` and of its edge's CP and AP health
+    checks.
     """
     active = {status["region"] for status in map(_status, reports.values()) if status and status.get("serving_epoch")}
     if len(active) != 1:
-        return {"refusal": f"A zone drill needs exactly one active region, and found {len(active)}. Run `sudo holdfast health` on a host"}
+        return {
+            "refusal": (
+                f"A zone drill needs exactly one active region, and found {len(active)}. "
+                "Run `sudo holdfast health` on a host"
+            )
+        }
     [region] = active
     zones = {str(edge["zone"]): edge for edge in edges[region]}
     if zone not in zones:
-        return {"refusal": f"The active region {region} has no zone {zone}. Give -e drill_zone=<one of {', '.join(zones)}>"}
+        return {
+            "refusal": f"The active region {region} has no zone {zone}. Give -e drill_zone=<one of {', '.join(zones)}>"
+        }
     lost, nodes = zones[zone], regions[region]["nodes"]
     left = [node["name"] for node in nodes if node["host"] != lost["host"]]
     if len(left) < majority(len(nodes)):
-        return {"refusal": f"Without zone {zone}, {region} has {len(left)} of {len(nodes)} nodes and no quorum. It needs three zones"}
-    if problems := dict.fromkeys(problem for edge in zones.values() for problem in _problems(edge, reports.get(edge["host"]))):
-        return {"refusal": f"Every zone must be healthy, but {'; '.join(problems)}. Run `sudo holdfast health` on a host for the fix"}
+        return {
+            "refusal": (
+                f"Without zone {zone}, {region} has {len(left)} of {len(nodes)} nodes and no quorum. "
+                "It needs three zones"
+            )
+        }
+    if problems := dict.fromkeys(
+        problem for edge in zones.values() for problem in _problems(edge, reports.get(edge["host"]))
+    ):
+        return {
+            "refusal": (
+                f"Every zone must be healthy, but {'; '.join(problems)}. "
+                "Run `sudo holdfast health` on a host for the fix"
+            )
+        }
     targets = {
         (name, mode): (edge["address"], urlsplit(answer["item"]).port)
         for name, edge in zones.items()
@@ -82,7 +103,11 @@ def drill_zone_plan(
         "urls": {mode: "https://{}:{}".format(*targets[zone, mode]) for mode in MODES},
         "left": left,
         "writers": [f"{name}-{mode}" for name, mode in targets],
-        "probe_options": [*options, f"--lost-zone={zone}", *(f"--fallback={mode}={url}" for mode, url in fallbacks.items())],
+        "probe_options": [
+            *options,
+            f"--lost-zone={zone}",
+            *(f"--fallback={mode}={url}" for mode, url in fallbacks.items()),
+        ],
     }
 
 

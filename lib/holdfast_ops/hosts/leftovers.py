@@ -7,7 +7,10 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 
 
 def leftover_lines(entries: Sequence[Mapping[str, Any]], host: str) -> list[str]:
-    return [f"{host} {entry['name']}: {entry['what']}, {bytes_to_human(entry['bytes'])}, {entry['days']} days old" for entry in entries]
+    return [
+        f"{host} {entry['name']}: {entry['what']}, {bytes_to_human(entry['bytes'])}, {entry['days']} days old"
+        for entry in entries
+    ]
 
 
 FILTERS = {"leftover_lines": leftover_lines}

@@ -10,7 +10,12 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 
 #: ssh uses the first value given for each -o option, so these must precede the user's options.
-KEY_ONLY = ["-oBatchMode=yes", "-oPreferredAuthentications=publickey", "-oControlMaster=no", "-oClearAllForwardings=yes"]
+KEY_ONLY = [
+    "-oBatchMode=yes",
+    "-oPreferredAuthentications=publickey",
+    "-oControlMaster=no",
+    "-oClearAllForwardings=yes",
+]
 #: Disables connection sharing. This must follow the user's options, because the last -S wins.
 NOT_SHARED = ["-S", "none"]
 GREETING = "holdfast-login"
@@ -39,9 +44,14 @@ def ssh_command(connection: Any) -> list[str]:
 def run(command: list[str], timeout_seconds: float) -> tuple[list[str], str]:
     """Returns the lines of stdout, and stderr."""
     # Capture the output in files: a persistent connection to a jump host would keep pipes open.
-    with tempfile.TemporaryFile("w+", errors="replace") as stdout, tempfile.TemporaryFile("w+", errors="replace") as stderr:
+    with (
+        tempfile.TemporaryFile("w+", errors="replace") as stdout,
+        tempfile.TemporaryFile("w+", errors="replace") as stderr,
+    ):
         try:
-            subprocess.run(command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr, timeout=timeout_seconds, check=False)
+            subprocess.run(
+                command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr, timeout=timeout_seconds, check=False
+            )
         except subprocess.TimeoutExpired:
             return [], f"no response within {timeout_seconds} s"
         stdout.seek(0)
@@ -52,7 +62,9 @@ def run(command: list[str], timeout_seconds: float) -> tuple[list[str], str]:
 def known_as(settings: list[str]) -> str:
     """The name under which ssh looks up the host's key, from the output of `ssh -G`."""
     value = dict(line.partition(" ")[::2] for line in settings)
-    return value.get("hostkeyalias") or (value["hostname"] if value["port"] == "22" else f"[{value['hostname']}]:{value['port']}")
+    return value.get("hostkeyalias") or (
+        value["hostname"] if value["port"] == "22" else f"[{value['hostname']}]:{value['port']}"
+    )
 
 
 def check_key_stays(command: list[str], removed: dict[str, str], timeout_seconds: float) -> None:
@@ -61,16 +73,19 @@ def check_key_stays(command: list[str], removed: dict[str, str], timeout_seconds
     Reads ssh's debug log to find the key, because it may come from an agent or from the user's configuration.
     """
     _, log = run([command[0], "-oLogLevel=DEBUG1", *command[1:], "true"], timeout_seconds)
-    accepted = re.findall(r"Server accepts key: .*? (SHA256:\S+)", log)  # the key that a jump host accepted is listed first
+    # the key that a jump host accepted is listed first
+    accepted = re.findall(r"Server accepts key: .*? (SHA256:\S+)", log)
     if not accepted:
         raise AnsibleActionFail(
-            f"Cannot remove the key of {', '.join(removed.values())}, because ssh does not report which key logs in to {command[-1]}. "
-            "Remove -q and -E from the SSH options, and use a key that needs no prompt, such as one in an agent."
+            f"Cannot remove the key of {', '.join(removed.values())}, because ssh does not report which key logs in "
+            f"to {command[-1]}. Remove -q and -E from the SSH options, and use a key that needs no prompt, "
+            "such as one in an agent."
         )
     if name := removed.get(accepted[-1]):
         raise AnsibleActionFail(
-            f"You log in to {command[-1]} with the key of {name} ({accepted[-1]}), which is no longer among the operators. "
-            f"Restore operators/{name}.pub, or log in with a key that stays: HOLDFAST_SSH_KEY=<private key file>."
+            f"You log in to {command[-1]} with the key of {name} ({accepted[-1]}), which is no longer among the "
+            f"operators. Restore operators/{name}.pub, or log in with a key that stays: "
+            "HOLDFAST_SSH_KEY=<private key file>."
         )
 
 
@@ -81,14 +96,17 @@ def check(connection: Any, verify: bool, removed: dict[str, str]) -> dict[str, s
     settings, error = run([*command, "-G", host], timeout_seconds)
     user = next((line.removeprefix("user ") for line in settings if line.startswith("user ")), None)
     if user is None:
-        raise AnsibleActionFail(f"`ssh -G {host}` does not report the login user: {error}. Fix the SSH options of this host.")
+        raise AnsibleActionFail(
+            f"`ssh -G {host}` does not report the login user: {error}. Fix the SSH options of this host."
+        )
 
-    if verify and not option("pkcs11_provider"):  # a smart card needs its PIN; Ansible's own reconnect verifies that login
+    # a smart card needs its PIN; Ansible's own reconnect verifies that login
+    if verify and not option("pkcs11_provider"):
         output, error = run([*command, host, "echo", GREETING], timeout_seconds)
         if GREETING not in output:
             raise AnsibleActionFail(
-                f"{user} cannot open a new SSH connection to {host} with a key: {error or ' '.join(output)} "
-                f"Holdfast turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
+                f"{user} cannot open a new SSH connection to {host} with a key: {error or ' '.join(output)} Holdfast "
+                f"turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
                 "Otherwise `journalctl -u ssh` on the host shows the reason."
             )
     if removed:

@@ -21,19 +21,26 @@ def is_public_key(kind: str, blob: str) -> bool:
 
 
 def operator_keys(directory: str) -> dict[str, str]:
-    """Reads the operators' keys as {"TYPE BASE64": operator}. Each file is named after an operator and has one key per line."""
+    """Reads the operators' keys as {"TYPE BASE64": operator}.
+
+    Each file is named after an operator and has one key per line.
+    """
     keys = {}
     for file in sorted(Path(directory).glob("[!.]*")) if directory else []:
         if file.suffix == ".md" or not file.is_file():
             continue
         if not re.fullmatch(r"[\w.@+-]+", file.name):
-            raise AnsibleFilterError(f"{file} is not named after an operator. Use letters, digits and .@+-_, such as anna.pub.")
+            raise AnsibleFilterError(
+                f"{file} is not named after an operator. Use letters, digits and .@+-_, such as anna.pub."
+            )
         for number, line in enumerate(file.read_text("utf-8-sig", errors="replace").splitlines(), 1):
             kind, blob, *_ = [*line.split(), "", ""]
             if not kind or kind.startswith("#"):
                 continue
             if "PRIVATE KEY" in line:
-                raise AnsibleFilterError(f"{file} is a private key. Replace it with the .pub file, and revoke the key if it was committed.")
+                raise AnsibleFilterError(
+                    f"{file} is a private key. Replace it with the .pub file, and revoke the key if it was committed."
+                )
             if not is_public_key(kind, blob):
                 raise AnsibleFilterError(
                     f"Line {number} of {file} is not an SSH public key. Copy the one line of the operator's .pub file."
@@ -50,7 +57,9 @@ def known_hosts_with(file: str, hosts: Iterable[tuple[str, list[str]]]) -> str:
     reported = {name: [key for key in keys if is_public_key(*key.partition(" ")[::2])] for name, keys in hosts if name}
     old = Path(file).read_text().splitlines() if Path(file).is_file() else []
     lines = {line for line in old if line.strip() and not reported.get(line.split()[0])}
-    return "".join(f"{line}\n" for line in sorted(lines | {f"{name} {key}" for name, keys in reported.items() for key in keys}))
+    return "".join(
+        f"{line}\n" for line in sorted(lines | {f"{name} {key}" for name, keys in reported.items() for key in keys})
+    )
 
 
 FILTERS = {"operator_keys": operator_keys, "known_hosts_with": known_hosts_with}

@@ -1,4 +1,7 @@
-"""Checks a host's containers after a change. Each filter returns one line per problem, and none if the run may continue."""
+"""Checks a host's containers after a change.
+
+Each filter returns one line per problem, and none if the run may continue.
+"""
 
 import re
 from collections.abc import Sequence
@@ -23,13 +26,18 @@ def node_problems(result: Result, names: Sequence[str]) -> list[str]:
         elif node["role"] == "replica":
             if node["link"] != "up":
                 problems.append(f"{name} is still syncing from its primary")
-        elif status.get("serving_epoch") and not (node["state"] in VOTING and (not status["peers"] or node["confirmed"])):
+        elif status.get("serving_epoch") and not (
+            node["state"] in VOTING and (not status["peers"] or node["confirmed"])
+        ):
             problems.append(f"{name} does not vote yet")
     return problems
 
 
 def container_problems(result: Result, names: Sequence[str], stopped: bool) -> list[str]:
-    """The containers in the wrong state, according to `holdfast slow`. For replicators, and in a standby region, running is enough."""
+    """The containers in the wrong state, according to `holdfast slow`.
+
+    For replicators, and in a standby region, running is enough.
+    """
     report = stdout_json(result) or {}
     problems = []
     for name in names:
@@ -42,7 +50,10 @@ def container_problems(result: Result, names: Sequence[str], stopped: bool) -> l
 
 
 def instance_problems(listing: Sequence[str], names: Sequence[str], version: str) -> list[str]:
-    """The app instances that are unhealthy or on another version. `listing` has a line "NAME VERSION STATUS" per container."""
+    """The app instances that are unhealthy or on another version.
+
+    `listing` has a line "NAME VERSION STATUS" per container.
+    """
     lines = {line.partition(" ")[0]: line for line in listing}
     return [
         f"{name} is not a healthy container of version {version}: {lines.get(name, 'not found')}"
@@ -51,4 +62,8 @@ def instance_problems(listing: Sequence[str], names: Sequence[str], version: str
     ]
 
 
-FILTERS = {"node_problems": node_problems, "container_problems": container_problems, "instance_problems": instance_problems}
+FILTERS = {
+    "node_problems": node_problems,
+    "container_problems": container_problems,
+    "instance_problems": instance_problems,
+}

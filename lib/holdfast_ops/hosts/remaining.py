@@ -1,7 +1,7 @@
 """The filter `upkeep_remaining`: whether the deployment can serve while some of its hosts are down. Pure: no I/O.
 
-Serving takes a quorum, an edge, a name server and, while automatic failover is armed, a source of leases. An outage is refused only if
-it stops one of these that works now, so a broken host can always be taken down.
+Serving takes a quorum, an edge, a name server and, while automatic failover is armed, a source of leases. An outage is
+refused only if it stops one of these that works now, so a broken host can always be taken down.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -43,7 +43,10 @@ class Assessment(TypedDict):
 
 
 class Finding(NamedTuple):
-    """Something that an outage takes away. With a ``fix``, the outage is refused; without one, it is a line of the plan."""
+    """Something that an outage takes away.
+
+    With a ``fix``, the outage is refused; without one, it is a line of the plan.
+    """
 
     text: str
     fix: str = ""
@@ -68,7 +71,9 @@ def _voters(status: RegionStatus) -> set[str]:
     return {
         name
         for name, node in status["nodes"].items()
-        if _votes(node) and node["region_epoch"] == status["serving_epoch"] and (node["confirmed"] or not status["peers"])
+        if _votes(node)
+        and node["region_epoch"] == status["serving_epoch"]
+        and (node["confirmed"] or not status["peers"])
     }
 
 
@@ -93,7 +98,9 @@ class Deployment:
             yield from self._leases(outage)
             yield from self._failover(outage)
         elif self.armed and any(_votes(peer) for status in self.statuses for peer in status["peers"].values()):
-            yield Finding("the active region might have no source of leases: it is armed, and none of its hosts reports", HEALTH)
+            yield Finding(
+                "the active region might have no source of leases: it is armed, and none of its hosts reports", HEALTH
+            )
 
     def _stopped_nodes(self, outage: Outage, active: bool) -> set[str]:
         regions = [region for name, region in self.regions.items() if (name == self.active) == active]
@@ -104,7 +111,11 @@ class Deployment:
         seen = {host: _voters(report["status"]) for host, report in self.zones.items()}
         left = max((len(voters - stopped) for host, voters in seen.items() if not outage.stops(host)), default=0)
         if left < majority(total) and any(voters & stopped for voters in seen.values()):
-            fix = HEALTH if total - len(stopped) >= majority(total) else "Make the other region active first, with dr_failback"
+            fix = (
+                HEALTH
+                if total - len(stopped) >= majority(total)
+                else "Make the other region active first, with dr_failback"
+            )
             yield Finding(f"{self.active} would have no quorum: {left} of its {total} nodes would vote", fix)
 
     def _edges(self, outage: Outage) -> Iterator[Finding]:
@@ -116,7 +127,10 @@ class Deployment:
         served = {mode for host in stopped for mode in modes.get(host, ("cp", "ap"))}
         lost = " or ".join(sorted(served.difference(*(modes.get(host, ()) for host in others)))).upper()
         if lost and others:
-            yield Finding(f"no edge would serve {lost} requests: the edge or app instances of {', '.join(others)} are not ready", HEALTH)
+            yield Finding(
+                f"no edge would serve {lost} requests: the edge or app instances of {', '.join(others)} are not ready",
+                HEALTH,
+            )
         elif lost:
             yield Finding(f"ALL REQUESTS FAIL: {self.active} has no other edge")
 
@@ -134,7 +148,9 @@ class Deployment:
     def _lease_sources(self, report: HostReport, outage: Outage) -> list[str]:
         """The sources that one zone reaches. See holdfast.region.lease."""
         peers = report["status"]["peers"]
-        replicas = {name for name, peer in peers.items() if peer.get("role") == "replica"} - self._stopped_nodes(outage, active=False)
+        replicas = {name for name, peer in peers.items() if peer.get("role") == "replica"} - self._stopped_nodes(
+            outage, active=False
+        )
         grants = {
             "the witness": report["auto"].get("state") in WITNESS_GRANTS and not outage.stops(self.witness, "witness"),
             "the standby": len(replicas) >= majority(len(peers)),
@@ -147,7 +163,10 @@ class Deployment:
             if self.armed and sources and not outage.stops(host) and not self._lease_sources(report, outage):
                 confirm = "" if "the witness" in sources else f" --confirm {self.active}"
                 yield Finding(
-                    f"{host} would stop serving within {LEASE_SEC:g} s: automatic failover is armed, and it gets leases only from "
+                    (
+                        f"{host} would stop serving within {LEASE_SEC:g} s: "
+                        "automatic failover is armed, and it gets leases only from "
+                    )
                     + " and ".join(sources),
                     f"{HEALTH}. Or disarm it on {host}: `sudo holdfast region auto off{confirm}`",
                 )
@@ -156,12 +175,16 @@ class Deployment:
     def _failover(self, outage: Outage) -> Iterator[Finding]:
         stopped, total = self._stopped_nodes(outage, active=False), len(self.regions[self.active]["nodes"])
         if total - len(stopped) < majority(total):
-            yield Finding("there is no standby to fail over to" + (", and leases depend on the witness" if self.armed else ""))
+            yield Finding(
+                "there is no standby to fail over to" + (", and leases depend on the witness" if self.armed else "")
+            )
         if self.armed and outage.stops(self.witness, "witness"):
             yield Finding("there is no witness, and leases depend on the standby")
 
 
-def upkeep_remaining(results: Sequence[ProbeResult], outages: Sequence[Sequence[str]], regions: Regions, witness: str) -> Assessment:
+def upkeep_remaining(
+    results: Sequence[ProbeResult], outages: Sequence[Sequence[str]], regions: Regions, witness: str
+) -> Assessment:
     """Judges each of ``outages`` separately.
 
     ``results``: those of a loop of upkeep_probe over the hosts. ``witness``: its host, or empty.

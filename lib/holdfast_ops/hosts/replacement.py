@@ -37,7 +37,10 @@ def _not_this_host(host: str, address: str, region: str, nodes: list[str], state
     if not others and state["region"] in ("", region):
         return ""
     whose = f"has run {', '.join(others)}" if others else f"belongs to region {state['region']}"
-    return f"The inventory address of {host}, {address}, leads to a different host, which {whose}. Fix ansible_host of {host}"
+    return (
+        f"The inventory address of {host}, {address}, leads to a different host, which {whose}. "
+        f"Fix ansible_host of {host}"
+    )
 
 
 def upkeep_replacement(
@@ -63,7 +66,9 @@ def upkeep_replacement(
 
     refusal = ""
     if twins:
-        refusal = f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own address"
+        refusal = (
+            f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own address"
+        )
     elif nodes and any(node["address"] != address for node in nodes):
         refusal = (
             f"regions has the nodes of {host} at {nodes[0]['address']}, but its address is {address}. "
@@ -72,9 +77,15 @@ def upkeep_replacement(
     elif wrong := _not_this_host(host, address, region, names, state):
         refusal = wrong
     elif nodes and not serving:
-        refusal = "No region is active, so its node could not be repopulated. Activate one first with runbooks/open_region.yml"
+        refusal = (
+            "No region is active, so its node could not be repopulated. "
+            "Activate one first with runbooks/open_region.yml"
+        )
     elif region and region == serving and not peer:
-        refusal = f"No other host of the active region {region} is reachable, so its nodes could not be repopulated. Start one first"
+        refusal = (
+            f"No other host of the active region {region} is reachable, so its nodes could not be repopulated. "
+            "Start one first"
+        )
     return {
         "host": host,
         "region": region,
@@ -93,10 +104,13 @@ def replacement_steps(plan: ReplacementPlan, address: str, only_here: list[str])
     """The plan as lines for the confirmation prompt. ``only_here`` describes the data that no other host has."""
     host, nodes, steps = plan["host"], ", ".join(plan["nodes"]), []
     if plan["lives"] and nodes:
-        steps.append(f"{host} is still the old machine, and running: drain its app instances, its edge and {nodes}, then stop")
+        steps.append(
+            f"{host} is still the old machine, and running: drain its app instances, its edge and {nodes}, then stop"
+        )
     elif plan["lives"]:
         steps.append(
-            f"{host} is still the old machine, and running: it is left unchanged; power it off and put the empty host in its place"
+            f"{host} is still the old machine, and running: it is left unchanged; "
+            "power it off and put the empty host in its place"
         )
     else:
         if plan["before"]:
@@ -104,7 +118,9 @@ def replacement_steps(plan: ReplacementPlan, address: str, only_here: list[str])
         steps.append(f"deploy {host} on the empty host at {address} and update the other hosts")
     if plan["votes"]:
         others = ", ".join(node["name"] for node in plan["others"])
-        steps.append(f"until {nodes} votes again, {others} serve without it; if one more fails, CP mode may lose quorum")
+        steps.append(
+            f"until {nodes} votes again, {others} serve without it; if one more fails, CP mode may lose quorum"
+        )
     loss = "lost with the old machine unless you copy it first" if plan["lives"] else "gone with the old machine"
     return steps + [f"{loss}: {data}" for data in only_here]
 

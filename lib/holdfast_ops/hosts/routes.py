@@ -18,7 +18,12 @@ def dns_addresses(regions: Mapping[str, Edges], left_out: Iterable[str | int]) -
     """Each region's edge addresses, without the zones in `left_out`. YAML may give a zone's name as a number."""
     excluded = set(map(str, left_out))
     return {
-        region: [edge[key] for key in ("address", "address6") for edge in edges if edge.get(key) and str(edge["zone"]) not in excluded]
+        region: [
+            edge[key]
+            for key in ("address", "address6")
+            for edge in edges
+            if edge.get(key) and str(edge["zone"]) not in excluded
+        ]
         for region, edges in regions.items()
     }
 
@@ -33,11 +38,15 @@ def dns_check_targets(edges: Edges, routes: Mapping[str, str]) -> list[dict[str,
 
 
 def ssh_route(host: Mapping[str, Any], configured: Sequence[str]) -> list[Any]:
-    """[address, port, options] from a host's variables. `configured` has Ansible's ssh_args, ssh_common_args and ssh_extra_args."""
+    """[address, port, options] from a host's variables.
+
+    `configured` has Ansible's ssh_args, ssh_common_args and ssh_extra_args.
+    """
 
     def variable(name: str, default: object) -> Any:
         value = host.get(f"ansible_{name}", default)
-        return default if isinstance(value, Undefined) else value  # it may refer to a play variable, which hostvars lacks
+        # it may refer to a play variable, which hostvars lacks
+        return default if isinstance(value, Undefined) else value
 
     options = list(map(variable, ("ssh_args", "ssh_common_args", "ssh_extra_args"), configured))
     if user := variable("user", ""):

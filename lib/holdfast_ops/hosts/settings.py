@@ -13,7 +13,10 @@ IPV6_NETWORK = re.compile(r"[0-9a-fA-F]*:[0-9a-fA-F:]+(/(12[0-8]|1[01][0-9]|[1-9
 
 
 def sysctl_drift(wanted: Mapping[str, object], lines: Sequence[str]) -> list[str]:
-    """The settings that are missing from sysctl's output, or have another value. A `*` in a name matches one component."""
+    """The settings that are missing from sysctl's output, or have another value.
+
+    A `*` in a name matches one component.
+    """
     drifted = []
     for name, value in wanted.items():
         pattern = re.compile(re.escape(name).replace(r"\*", "[^.]+") + " = (.*)")
@@ -28,7 +31,11 @@ def invalid_openings(openings: Sequence[Mapping[str, Any]]) -> list[str]:
     return [
         opening["name"]
         for opening in openings
-        if not (opening.get("from") and opening.get("ports") and all(1 <= do_int(port) <= 65535 for port in opening["ports"]))
+        if not (
+            opening.get("from")
+            and opening.get("ports")
+            and all(1 <= do_int(port) <= 65535 for port in opening["ports"])
+        )
     ]
 
 

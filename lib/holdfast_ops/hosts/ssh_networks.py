@@ -6,7 +6,8 @@ import ipaddress
 def ssh_networks(networks: list[str]) -> list[str]:
     """Clears host bits (10.0.0.5/24 becomes 10.0.0.0/24), which nft accepts but sshd rejects.
 
-    Also adds the IPv4-mapped form of each IPv4 network: with ssh.socket, sshd sees and matches IPv4 clients only in that form.
+    Also adds the IPv4-mapped form of each IPv4 network: with ssh.socket, sshd sees and matches IPv4 clients only in
+    that form.
     """
     found = []
     for network in (ipaddress.ip_network(text, strict=False) for text in networks):

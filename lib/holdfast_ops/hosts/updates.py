@@ -40,11 +40,16 @@ def upkeep_chosen(todo: dict[str, PendingWork], reboot: str) -> UpdatePlan:
 
     ``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".
 
-    An interrupted run leaves markers on its unfinished hosts. If there are any, only those are selected: one may be out of service, and no
-    other host may be drained until it is back. For the same reason, ``outages``, which Preflight checks, then has only the first.
+    An interrupted run leaves markers on its unfinished hosts. If there are any, only those are selected: one may be out
+    of service, and no other host may be drained until it is back. For the same reason, ``outages``, which Preflight
+    checks, then has only the first.
     """
     begun = [host for host, one in todo.items() if one["begun"]]
-    needs = [host for host, one in todo.items() if one["packages"] or reboot == "true" or (one["restart"] and reboot != "false")]
+    needs = [
+        host
+        for host, one in todo.items()
+        if one["packages"] or reboot == "true" or (one["restart"] and reboot != "false")
+    ]
     hosts = begun or needs
     lines = [_line(host, todo[host], reboot) for host in hosts]
     if hosts:
@@ -52,7 +57,14 @@ def upkeep_chosen(todo: dict[str, PendingWork], reboot: str) -> UpdatePlan:
     rest = [host for host in todo if host not in hosts]
     done = f"{', '.join(rest)}: {'not part of the resumed run' if begun else 'nothing to do'}." if rest else ""
     outages = [[host] for host in begun[:1] or needs]
-    return {"hosts": hosts, "lines": lines, "there": list(todo), "goes_on": bool(begun), "rest": done, "outages": outages}
+    return {
+        "hosts": hosts,
+        "lines": lines,
+        "there": list(todo),
+        "goes_on": bool(begun),
+        "rest": done,
+        "outages": outages,
+    }
 
 
 FILTERS = {"upkeep_chosen": upkeep_chosen}

@@ -14,7 +14,10 @@ from .written import Written
 
 
 def find(inventory: Any, loader: Any, precedence: list[str], runbook: bool = False) -> list[str]:
-    """One line with the likely fix for each finding. The arguments are Ansible's own objects and variable precedence."""
+    """One line with the likely fix for each finding.
+
+    The arguments are Ansible's own objects and variable precedence.
+    """
     try:
         written = Written(inventory, loader, precedence)
     except AnsibleError:  # a syntax error or a locked vault, which Ansible reports if the run needs that file

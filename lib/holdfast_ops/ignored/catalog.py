@@ -59,7 +59,13 @@ class Catalog:
     @cached_property
     def _tasks(self) -> str:
         roles = [f"roles/*/{folder}/*.yml" for folder in ("defaults", "handlers", "tasks", "vars")]
-        plays = ["playbooks/*.yml", "playbooks/tasks/*.yml", "playbooks/vars/*.yml", "runbooks/*.yml", "runbooks/tasks/*.yml"]
+        plays = [
+            "playbooks/*.yml",
+            "playbooks/tasks/*.yml",
+            "playbooks/vars/*.yml",
+            "runbooks/*.yml",
+            "runbooks/tasks/*.yml",
+        ]
         return _source(*roles, *plays, "roles/*/templates/*.j2")
 
     @cached_property

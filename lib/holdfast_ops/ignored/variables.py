@@ -13,7 +13,8 @@ from .written import Definition, Written
 
 #: Ansible's plugins can define any variable that starts with ansible_, so only typos of these are reported.
 CONNECTION = [
-    f"ansible_{name}" for name in "host user port become become_password private_key_file ssh_private_key_file ssh_common_args".split()
+    f"ansible_{name}"
+    for name in "host user port become become_password private_key_file ssh_private_key_file ssh_common_args".split()
 ]
 #: Settings that are useless unless they reach a host of this group.
 SCOPES = {

@@ -8,13 +8,13 @@ from .decisions import Decisions, Host
 
 #: Words that YAML parses as a boolean or null unless they are quoted.
 YAML_KEYWORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
-#: The rate limit for tokens. It is written into new inventories instead of being a role default, so that existing deployments keep their
-#: limits.
+#: The rate limit for tokens. It is written into new inventories instead of being a role default, so that existing
+#: deployments keep their limits.
 TOKEN_LIMIT = "app_token_rate_limits: 60000 per minute  # for each token without a limit of its own"  # noqa: S105
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
     "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}'
-    '  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
+    "  # add the server's /etc/ssh/ssh_host_ed25519_key.pub",
 }
 
 
@@ -25,7 +25,10 @@ def state_variable(state: str) -> str:
 
 
 def text(answers: Decisions, state: str, playbook_command: str) -> str:
-    """Render hosts.yml. It does not depend on key order or the directory's name: tools reorder keys, and people rename directories."""
+    """Render hosts.yml.
+
+    It does not depend on key order or the directory's name: tools reorder keys, and people rename directories.
+    """
     zones = [host for host in answers.hosts if host.zone]
     regions = list(dict.fromkeys(host.region for host in zones))
     operations = next((host for host in answers.hosts if not host.zone), zones[0])
@@ -34,7 +37,10 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
     if answers.round_trip_ms and len(regions) == 1:
         monitors = zones[:2]  # not the operations host, which may share a site with the other monitor
     lines = [
-        "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
+        (
+            "# Holdfast inventory. All other settings are derived from it; "
+            "a variable that you add under vars overrides its default."
+        ),
         "all:",
         "  children:",
         "    zones:",
@@ -46,7 +52,10 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
         members = [host for host in zones if host.region == region]
         numbers = {zone: number for number, zone in enumerate(sorted(host.zone for host in members), 1)}
         lines += [
-            f"            {_yaml(host.name)}: {{{_addresses(host, answers)}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
+            (
+                f"            {_yaml(host.name)}: {{{_addresses(host, answers)}, zone: "
+                f"{_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
+            )
             for host in members
         ]
     in_main_region = f", private_network: {_yaml(regions[0])}" if answers.regions_apart else ""
@@ -83,7 +92,9 @@ def text(answers: Decisions, state: str, playbook_command: str) -> str:
         lines.append(f"    backup_access: {ACCESS[answers.backups.partition(':')[0]]}")
     if to := answers.alerts:
         config = f'{to.field}: "{{{{ {to.variable} }}}}", send_resolved: true'
-        lines.append(f"    monitoring_receivers: [{{name: critical, {to.integration}: [{{{config}}}]}}]  # gets warnings too")
+        lines.append(
+            f"    monitoring_receivers: [{{name: critical, {to.integration}: [{{{config}}}]}}]  # gets warnings too"
+        )
     return "\n".join(lines) + "\n"
 
 

@@ -1,4 +1,7 @@
-"""Tells inventory sources from the other files of a repository. Ansible would parse them all, and read a token as a host name."""
+"""Tells inventory sources from the other files of a repository.
+
+Ansible would parse them all, and read a token as a host name.
+"""
 
 import os
 import re
@@ -6,11 +9,13 @@ from pathlib import Path
 
 #: Names of files that are never inventory sources: tokens, copies from editors and merge tools, and other tools' files.
 OTHER_NAMES = re.compile(
-    r"\.(token|old|new|rej|save|backup|example|sample|log|tf|tfvars|tfstate|mk)$|_(BACKUP|BASE|LOCAL|REMOTE)_\d+(\.|$)|^#"
-    r"|^((GNU)?[Mm]akefile|[Jj]ustfile|Dockerfile|Jenkinsfile|Vagrantfile|CODEOWNERS|LICEN[CS]E|README|requirements\.ya?ml|pyproject\.toml)$"
+    r"\.(token|old|new|rej|save|backup|example|sample|log|tf|tfvars|tfstate|mk)$|_(BACKUP|BASE|LOCAL|REMOTE)_\d+(\.|"
+    r"$)|^#|^((GNU)?[Mm]akefile|[Jj]ustfile|Dockerfile|Jenkinsfile|Vagrantfile|CODEOWNERS|LICEN[CS]E|README|"
+    r"requirements\.ya?ml|pyproject\.toml)$"
 )
 KIT = re.compile(rb"^\W*vault_password *=", re.MULTILINE)
-#: Matches content that looks like an inventory source. Loose on purpose: a source with a syntax error must reach Ansible and fail the run.
+#: Matches content that looks like an inventory source. Loose on purpose: a source with a syntax error must reach
+#: Ansible and fail the run.
 SOURCE = re.compile(
     rb"""\b(hosts|children|vars|plugin)["']?\s*:  # YAML or JSON
     | ^[\w-]+:\s*(\{\})?\s*$                     # a YAML group
@@ -19,7 +24,8 @@ SOURCE = re.compile(
     | \A\$ANSIBLE_VAULT""",
     re.MULTILINE | re.VERBOSE,
 )
-#: What `init` writes for Git. With CRLF line endings, keys and certificates would differ between operators' deployments.
+#: What `init` writes for Git. With CRLF line endings, keys and certificates would differ between operators'
+#: deployments.
 GIT_FILES = {".gitattributes": "* text=auto eol=lf\n", ".gitignore": "# Unencrypted secrets\n*.token\nkit.ini\n"}
 
 

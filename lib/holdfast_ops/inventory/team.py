@@ -57,7 +57,10 @@ def command_setting(playbook_command: str) -> str:
 
 
 def pin_command(inventory: Path, typed: str, name: str) -> None:
-    """Set playbook_command unless the inventory already does. Its default would write this machine's paths to the hosts."""
+    """Set playbook_command unless the inventory already does.
+
+    Its default would write this machine's paths to the hosts.
+    """
     lines = [line for file in variable_files(inventory) for line in file.read_text(errors="replace").splitlines()]
     if not any(re.match(r"[^#]*\bplaybook_command\b", line) for line in lines):
         if note := create_variables_directory(inventory / "group_vars/all"):

@@ -37,7 +37,9 @@ def address_prefix() -> str:
         return PREFIX_FILE.read_text().strip()
     prefix = os.environ.get("HOLDFAST_LAB_PREFIX", "172.30.77")
     if not re.fullmatch(r"((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}", f"{prefix}."):
-        raise Problem(f"HOLDFAST_LAB_PREFIX is {prefix!r}", "give the first three numbers of an IPv4 address, such as 172.30.99")
+        raise Problem(
+            f"HOLDFAST_LAB_PREFIX is {prefix!r}", "give the first three numbers of an IPv4 address, such as 172.30.99"
+        )
     return prefix
 
 
@@ -50,13 +52,18 @@ def forget_addresses() -> None:
 def hosts_text() -> str:
     prefix = address_prefix()
     hosts = [Host(name, f"{prefix}.{number}", region, zone) for name, (number, region, zone) in HOSTS.items()]
-    answers = Decisions(hosts, USER, str(paths.SSH_KEY), domain="holdfast.test", admins=[f"{prefix}.1/32"], clients=["any"], backups="")
+    answers = Decisions(
+        hosts, USER, str(paths.SSH_KEY), domain="holdfast.test", admins=[f"{prefix}.1/32"], clients=["any"], backups=""
+    )
     typed = paths.INVENTORY if paths.INSTALLED else paths.shown(paths.INVENTORY)
     return hosts_file.text(answers, str(paths.STATE), f"{paths.DEPLOY} <playbook> -i {shlex.quote(str(typed))}")
 
 
 def write() -> None:
-    """Create the missing inventory files, and update containers.yml. An existing hosts.yml is kept: the user may have edited it."""
+    """Create the missing inventory files, and update containers.yml.
+
+    An existing hosts.yml is kept: the user may have edited it.
+    """
     for directory in (paths.SECRETS, paths.DEPLOYMENT, VARIABLES):
         directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     PREFIX_FILE.write_text(address_prefix())

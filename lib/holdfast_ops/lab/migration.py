@@ -1,4 +1,7 @@
-"""Migrates a lab from before 0.3.0, which has one file per secret, to a generated inventory and a vault. Its hosts need no change."""
+"""Migrates a lab from before 0.3.0, which has one file per secret, to a generated inventory and a vault.
+
+Its hosts need no change.
+"""
 
 import json
 import os
@@ -46,16 +49,25 @@ def migrate() -> None:
     if (paths.STATE / "witness").exists():
         inventory.add_witness()
     text = "".join(f"vault_{name}: {json.dumps(value)}\n" for name, value in _secrets().items())
-    inventory.write_private(inventory.VAULT, pipe.run("encrypt", text.encode(), paths.VAULT_PASSWORD.read_bytes().strip()).decode())
+    inventory.write_private(
+        inventory.VAULT, pipe.run("encrypt", text.encode(), paths.VAULT_PASSWORD.read_bytes().strip()).decode()
+    )
 
 
 def _secrets() -> dict[str, Any]:
     """The old lab's secrets by variable name, without the prefix vault_."""
     files = {f"{name}_previous": "" for name in ROTATED}
-    files |= {file.name: file.read_text().strip() for file in paths.SECRETS.iterdir() if not file.suffix and file != paths.VAULT_PASSWORD}
+    files |= {
+        file.name: file.read_text().strip()
+        for file in paths.SECRETS.iterdir()
+        if not file.suffix and file != paths.VAULT_PASSWORD
+    }
     journal = paths.SECRETS / "rotation.json"  # left by an unfinished rotation; newer than the files
     return {
-        **{name.replace("redis_", "redis_node_").replace("secret_key", "app_secret_key"): value for name, value in files.items()},
+        **{
+            name.replace("redis_", "redis_node_").replace("secret_key", "app_secret_key"): value
+            for name, value in files.items()
+        },
         "app_api_tokens": json.loads(TOKEN_LIST.read_text()),
         "drill_token": (paths.TOKENS / "write").read_text().strip(),
         **(json.loads(journal.read_text()) if journal.exists() else {}),

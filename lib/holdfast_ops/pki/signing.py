@@ -19,7 +19,8 @@ DAY = 86400
 BACKDATE = DAY
 #: Caps the supply of pre-signed renewals when the certificate lifetime is very short.
 MAX_RENEWALS = 250
-#: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs change nothing.
+#: A host's supply of future certificates is replaced only when less than this fraction is left, so that most runs
+#: change nothing.
 REFILL_BELOW = 7 / 8
 #: A host's signing request: host, names, public_keys by service, lifetime and renew_before.
 Request = Mapping[str, Any]
@@ -63,11 +64,16 @@ def public_key(request: Request, service: str) -> ec.EllipticCurvePublicKey:
 
 
 class Authority:
-    """The private CA: the first certificate in the CA file. No certificate that it signs expires later than the CA does."""
+    """The private CA: the first certificate in the CA file.
+
+    No certificate that it signs expires later than the CA does.
+    """
 
     def __init__(self, arguments: Mapping[str, str]) -> None:
         self.certificate = x509.load_pem_x509_certificate(Path(arguments["ca_file"]).read_bytes())
-        key = serialization.load_pem_private_key(Path(arguments["ca_key_file"]).read_bytes(), arguments["ca_passphrase"].encode())
+        key = serialization.load_pem_private_key(
+            Path(arguments["ca_key_file"]).read_bytes(), arguments["ca_passphrase"].encode()
+        )
         self.key = cast(ec.EllipticCurvePrivateKey, key)
         self.end = end_of(self.certificate)
 
@@ -88,7 +94,10 @@ class Authority:
             .add_extension(x509.SubjectAlternativeName(alternative_names(request)), critical=False)
             .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
             .add_extension(x509.KeyUsage(True, *[False] * 8), critical=True)  # digitalSignature only
-            .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
+            .add_extension(
+                x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]),
+                critical=False,
+            )
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
             .add_extension(x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(own), critical=False)
             .sign(self.key, hashes.SHA256())
@@ -104,11 +113,15 @@ class Authority:
             return None
         start, end = certificate.not_valid_before_utc.timestamp(), end_of(certificate)
         wanted = (subject(request, service), set(alternative_names(request)), public_key(request, service))
-        matches = (certificate.subject, set(names), certificate.public_key()) == wanted and end - start <= request["lifetime"] + BACKDATE
+        matches = (certificate.subject, set(names), certificate.public_key()) == wanted and end - start <= request[
+            "lifetime"
+        ] + BACKDATE
         return certificate if matches and start <= now and end >= min(now + request["renew_before"], self.end) else None
 
     def issue(self, request: Request, installed: Mapping[str, str], now: int) -> tuple[dict[str, str], dict[str, int]]:
-        """Returns new certificates for the services that have no reusable one, and the expiry time for every service."""
+        """Returns new certificates for the services that have no reusable one, and the expiry time for every
+        service.
+        """
         signed, ends = {}, {}
         for service in request["public_keys"]:
             if not (certificate := self.reusable(request, service, installed[service], now)):
@@ -118,17 +131,23 @@ class Authority:
         return signed, ends
 
     def identity(self, request: Request) -> str:
-        """A hash of the CA and the request. When it changes, the pre-signed certificates must be replaced even if still valid."""
+        """A hash of the CA and the request.
+
+        When it changes, the pre-signed certificates must be replaced even if still valid.
+        """
         return hashlib.sha256(json.dumps([pem(self.certificate), request], sort_keys=True).encode()).hexdigest()
 
     def horizon(self, request: Request, now: int, seconds: float) -> float:
-        """The time that pre-signed certificates should cover: `seconds` from now, limited by MAX_RENEWALS and the CA's expiry."""
+        """The time that pre-signed certificates should cover: `seconds` from now, limited by MAX_RENEWALS and the CA's
+        expiry.
+        """
         return float(min(now + seconds, now + MAX_RENEWALS * (request["lifetime"] - request["renew_before"]), self.end))
 
     def supply(self, request: Request, ends: Mapping[str, int], until: float) -> dict[str, Any]:
         """Pre-sign each service's renewals, as [due time, certificate] pairs.
 
-        A series starts with the period of the installed certificate, which expires at ends[service], and lasts to at least `until`.
+        A series starts with the period of the installed certificate, which expires at ends[service], and lasts to at
+        least `until`.
         """
         lifetime, series, last = request["lifetime"], {}, []
         period = lifetime - request["renew_before"]
@@ -140,8 +159,13 @@ class Authority:
             last.append(min(starts[-1] + lifetime, self.end))
         return {"identity": self.identity(request), "end": min(last), "series": series}
 
-    def refill(self, issued: list[dict[str, Any]], supplies: Mapping[str, Any], now: int, seconds: float) -> dict[str, Any]:
-        """New supplies by host, for those whose stored supply is outdated or low. `issued` has each host's `request` and `ends`."""
+    def refill(
+        self, issued: list[dict[str, Any]], supplies: Mapping[str, Any], now: int, seconds: float
+    ) -> dict[str, Any]:
+        """New supplies by host, for those whose stored supply is outdated or low.
+
+        `issued` has each host's `request` and `ends`.
+        """
         signed = {}
         for one in issued:
             request = one["request"]

@@ -12,7 +12,8 @@ Hosts = dict[str, dict[str, Any]]
 def _known(hosts: Hosts, given: list[str]) -> tuple[list[str], str]:
     """Returns the region's deployed nodes, and the source of that list. It is empty before the first deployment.
 
-    The newest guard has the list. Guards of older releases lack it, and then the most common list in the hosts' app settings is used.
+    The newest guard has the list. Guards of older releases lack it, and then the most common list in the hosts' app
+    settings is used.
     """
     guards = [guard for host in hosts.values() for guard in host["said"]["guards"].values() if guard.get("nodes")]
     if guards:
@@ -51,40 +52,50 @@ def _moved(name: str, host: dict[str, Any]) -> list[str]:
     homes = {node["name"]: node["host"] for node in host["nodes"]}
     return [
         f"{node} runs on {name}, but the inventory has it on {homes[node]}, where it would start without its data. "
-        f"Revert that edit; or, to start it there and repair it from its peers, first stop it on {name}: docker stop {node}"
+        f"Revert that edit; or, to start it there and repair it from its peers, first stop it on {name}: "
+        f"docker stop {node}"
         for node in host["said"]["guards"]
         if homes.get(node, name) != name
     ]
 
 
 def _removed_region(region: str, hosts: Hosts) -> list[str]:
-    """Refuses to remove the other region unless this one is active: a lone region no longer checks whether the other was promoted."""
+    """Refuses to remove the other region unless this one is active: a lone region no longer checks whether the other
+    was promoted.
+    """
     if not any(host["said"]["peers"] and not host["others"] for host in hosts.values()):
         return []
     guards = {node: guard for host in hosts.values() for node, guard in host["said"]["guards"].items()}
     idle = [
-        n for n, guard in guards.items() if not (guard and guard["state"] in VOTING and guard["region"] == region and guard["confirmed"])
+        n
+        for n, guard in guards.items()
+        if not (guard and guard["state"] in VOTING and guard["region"] == region and guard["confirmed"])
     ]
     names = {node["name"] for host in hosts.values() for node in host["nodes"]}
     if guards and (not idle or len(guards) - len(idle) >= majority(len(names))):
         return []
     return [
-        f"The inventory now has only the region {region}, but {', '.join(idle) or 'no node'} in {region} does not vote, so the removed "
-        f"region may be the active one. Add it back, and remove it once the nodes of {region} vote (holdfast region status)"
+        f"The inventory now has only the region {region}, but {', '.join(idle) or 'no node'} in {region} does not "
+        "vote, so the removed region may be the active one. "
+        f"Add it back, and remove it once the nodes of {region} vote (holdfast region status)"
     ]
 
 
 def region_edits(hosts: Hosts, changes_nodes: bool = False) -> list[str]:
     """One line with the cause and fix for each forbidden edit.
 
-    ``hosts`` has, by name: the inventory's ``region``, ``nodes`` and ``others`` (the other region's nodes), and ``said``, the result of
-    region_recorded. ``changes_nodes`` is true in the runbook change_zones.
+    ``hosts`` has, by name: the inventory's ``region``, ``nodes`` and ``others`` (the other region's nodes), and
+    ``said``, the result of region_recorded. ``changes_nodes`` is true in the runbook change_zones.
     """
     if not changes_nodes and any(host["said"].get("changing") for host in hosts.values()):
         return ["A zone change is in progress. Finish or roll it back with runbooks/change_zones.yml first"]
     refusals = [line for name, host in hosts.items() for line in _moved(name, host)]
     for region in sorted({host["region"] for host in hosts.values()}):
-        here = {name: host for name, host in hosts.items() if host["region"] == region and host["said"]["region"] in ("", region)}
+        here = {
+            name: host
+            for name, host in hosts.items()
+            if host["region"] == region and host["said"]["region"] in ("", region)
+        }
         refusals += ([] if changes_nodes else _changed_nodes(region, here)) + _removed_region(region, here)
     return refusals
 

@@ -72,7 +72,8 @@ def _access(hosts: dict[str, HostReport]) -> dict[str, dict[str, Access]]:
 def _with_leaving(region: Region, endpoints: dict[str, str], access: dict[str, Access], leaving: list[str]) -> Region:
     """Returns the region with its departing nodes added.
 
-    A host that is no longer in the inventory is named by its public address, because both regions may use the same private one.
+    A host that is no longer in the inventory is named by its public address, because both regions may use the same
+    private one.
     """
     homes, nodes = {node["address"]: node["host"] for node in region["nodes"]}, list(region["nodes"])
     for name in leaving:
@@ -84,18 +85,25 @@ def _with_leaving(region: Region, endpoints: dict[str, str], access: dict[str, A
 
 def _refusal(regions: Regions, known: Endpoints, wanted: set[str], changing: set[str], begun: bool) -> str:
     if len(wanted) < 3 or len(wanted) % 2 == 0:
-        return f"The inventory has {len(wanted)} nodes. Use 3, 5 or 7: fewer tolerate no failure, and an even number adds no tolerance"
+        return (
+            f"The inventory has {len(wanted)} nodes. Use 3, 5 or 7: "
+            "fewer tolerate no failure, and an even number adds no tolerance"
+        )
     for name, region in regions.items():
         if changing - wanted - set(known.get(name, {})):
             return f"{name} was never deployed. Change the zones first, then add that region with playbooks/site.yml"
         for node in region["nodes"]:
             if not begun and (was := known.get(name, {}).get(node["name"], _endpoint(node))) != _endpoint(node):
                 return (
-                    f"{node['name']} of {name} is at {was}, but the inventory has it at {_endpoint(node)}. Remaining nodes must keep their "
-                    "address. In a single-file inventory, give each host the number of its node: node_number: 3 for db_g3"
+                    f"{node['name']} of {name} is at {was}, but the inventory has it at {_endpoint(node)}. "
+                    "Remaining nodes must keep their address. "
+                    "In a single-file inventory, give each host the number of its node: node_number: 3 for db_g3"
                 )
     if not changing:
-        return f"The inventory already matches the running nodes: {', '.join(sorted(wanted))}. Add or remove zones, then run again"
+        return (
+            f"The inventory already matches the running nodes: {', '.join(sorted(wanted))}. "
+            "Add or remove zones, then run again"
+        )
     return "" if wanted - changing else "No node would stay. Replace some of them first, and the rest in a second run"
 
 
@@ -118,17 +126,32 @@ def membership_plan(hosts: dict[str, HostReport], regions: Regions, gone: list[s
     reports = [one for host in hosts.values() for one in host["serving"]]
     serving = max(reports, key=lambda one: one["epoch"])["region"] if reports else ""
     if serving not in regions:
-        return {"refusal": "No region of the inventory is active. For a first deployment use playbooks/site.yml, which accepts any zones"}
+        return {
+            "refusal": (
+                "No region of the inventory is active. "
+                "For a first deployment use playbooks/site.yml, which accepts any zones"
+            )
+        }
     known, wanted = _known(hosts), {node["name"] for node in regions[serving]["nodes"]}
     noted = {name for host in hosts.values() for name in host["note"].get("changing", [])}
     changing = noted.union(*(wanted ^ set(host["nodes"]) for host in hosts.values() if host["nodes"]))
     if refusal := _refusal(regions, known, wanted, changing, bool(noted)):
         return {"refusal": refusal}
     leaving, access = sorted(changing - wanted), _access(hosts)
-    during = {name: _with_leaving(region, known.get(name, {}), access.get(name, {}), leaving) for name, region in regions.items()}
-    outside = {n["host"]: one["nodes"][0]["host"] for one in during.values() for n in one["nodes"] if n["host"] not in hosts}
+    during = {
+        name: _with_leaving(region, known.get(name, {}), access.get(name, {}), leaving)
+        for name, region in regions.items()
+    }
+    outside = {
+        n["host"]: one["nodes"][0]["host"] for one in during.values() for n in one["nodes"] if n["host"] not in hosts
+    }
     if unknown := sorted(set(gone) - set(outside)):
-        return {"refusal": f"gone names {unknown[0]}, which is not a departing host. Departing hosts: {', '.join(outside) or 'none'}"}
+        return {
+            "refusal": (
+                f"gone names {unknown[0]}, which is not a departing host. Departing hosts: "
+                f"{', '.join(outside) or 'none'}"
+            )
+        }
     without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
     # The departing nodes that have already handed over their data. An interrupted run may have removed them.
     left = [name for name in leaving if any(name in host["note"].get("left", []) for host in hosts.values())]
@@ -139,7 +162,8 @@ def membership_plan(hosts: dict[str, HostReport], regions: Regions, gone: list[s
         "refusal": "",
         "begun": bool(noted),
         "serving": serving,
-        "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),  # prefer a host where the service is deployed
+        # prefer a host where the service is deployed
+        "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),
         "wanted": sorted(wanted),
         "leaving": leaving,
         "without": sorted({*without, *left}),

@@ -1,4 +1,7 @@
-"""The service's failover planner as filters. It runs from this checkout, because the hosts may have an older release."""
+"""The service's failover planner as filters.
+
+It runs from this checkout, because the hosts may have an older release.
+"""
 
 from holdfast.region.plan import has_quorum, region_plan, region_serves
 from holdfast.region.status_json import RegionStatus

@@ -5,9 +5,12 @@ from collections import Counter
 
 
 def region_unreplicated(export: str, replay: str = "") -> dict[str, int]:
-    """Counts the writes in the output of `holdfast region compare` and `holdfast region replay`. Either is empty if it did not run.
+    """Counts the writes in the output of `holdfast region compare` and `holdfast region replay`.
 
-    found = recovered + left. Conflicts are among those left, and include keys that changed between the export and the replay.
+    Either is empty if it did not run.
+
+    found = recovered + left. Conflicts are among those left, and include keys that changed between the export and the
+    replay.
     """
     counts: Counter[str] = Counter()
     for line in map(json.loads, filter(None, export.split("\n"))):

@@ -40,8 +40,8 @@ class Deployment:
     def site(self) -> dict[str, Any]:
         """Describe where the backups are stored.
 
-        `risk` is a warning, which is empty if backups are off-site or disabled. `lost` is true if losing a region would also lose the
-        backups.
+        `risk` is a warning, which is empty if backups are off-site or disabled. `lost` is true if losing a region would
+        also lose the backups.
         """
         if not (server := SERVER.match(self._url)):
             holders = []
@@ -52,7 +52,10 @@ class Deployment:
         if in_regions := [name for name in holders if name in self._groups["zones"]]:
             risk = f"The backups are on {', '.join(in_regions)} and would be lost with its region. Set {OFF_SITE}."
         elif holders:
-            risk = f"The backups are on {', '.join(holders)} and would be lost with a region at the same site. If so, set {OFF_SITE}."
+            risk = (
+                f"The backups are on {', '.join(holders)} and would be lost with a region at the same site. "
+                f"If so, set {OFF_SITE}."
+            )
         else:
             risk = ""
         return {"server": server[1] if server else "", "lost": bool(in_regions), "risk": risk}
@@ -79,12 +82,14 @@ class Deployment:
     def checklist(self) -> dict[str, Any]:
         """The backup facts that roles/verify checks.
 
-        They are the result of `site()` and, for an S3 or SFTP repository, either `obstacle` (why the inventory cannot be backed up) or
-        `digest` (the digest that the stored inventory must have).
+        They are the result of `site()` and, for an S3 or SFTP repository, either `obstacle` (why the inventory cannot
+        be backed up) or `digest` (the digest that the stored inventory must have).
         """
         if not self._url.startswith(tuple(repository.CREDENTIALS)):
             return self.site() if self._url else {}
-        return self.site() | ({"obstacle": obstacle} if (obstacle := self.obstacle()) else {"digest": self.digests()[0]})
+        return self.site() | (
+            {"obstacle": obstacle} if (obstacle := self.obstacle()) else {"digest": self.digests()[0]}
+        )
 
     def digests(self) -> list[str]:
         return self._archive().digests()
@@ -103,7 +108,10 @@ class Deployment:
         """
         own, kind = self._own, self._url.partition(":")[0]
         directory = own.get("backup_server_directory", "/srv/holdfast/restic")
-        found = {"repository": directory if kind == "rest" else self._url, "repository_password": own["backup_repository_password"]}
+        found = {
+            "repository": directory if kind == "rest" else self._url,
+            "repository_password": own["backup_repository_password"],
+        }
         for name in repository.CREDENTIALS.get(kind, ()):
             value = own.get("backup_access", {}).get(name, "")
             found[name] = "\n".join(value) if name == "host_keys" else value
@@ -111,7 +119,9 @@ class Deployment:
             try:
                 found["ca"] = Path(own["backup_ca_file"]).expanduser().read_text()
             except OSError as error:
-                raise AnsibleError(f"backup_ca_file ({error.filename}) cannot be read: {error.strerror}. Correct its path.") from None
+                raise AnsibleError(
+                    f"backup_ca_file ({error.filename}) cannot be read: {error.strerror}. Correct its path."
+                ) from None
         return {name: str(value) for name, value in found.items()}
 
     def kit(self) -> dict[str, str]:
@@ -119,7 +129,12 @@ class Deployment:
         if obstacle := self.obstacle():
             return obstacle
         password = self._key().password.decode(errors="replace")
-        return {"name": self._directory.name, "hosts": ", ".join(self._hosts()), "vault_password": password, **self.access()}
+        return {
+            "name": self._directory.name,
+            "hosts": ", ".join(self._hosts()),
+            "vault_password": password,
+            **self.access(),
+        }
 
     def _key(self) -> keys.Key:
         store = Path(self._own.get("rotation_store", "")).expanduser()
@@ -133,10 +148,14 @@ class Deployment:
         for host in self._hosts():
             variables = self._hostvars[host]
             for name in REFERENCED:
-                if (value := variables.get(name)) and (path := Path(value).expanduser().absolute()) not in referenced.values():
+                if (value := variables.get(name)) and (
+                    path := Path(value).expanduser().absolute()
+                ) not in referenced.values():
                     referenced[f"{name}-{host}" if name in referenced else name] = path
         sources = [Path(source).absolute() for source in self._own["ansible_inventory_sources"]]
         try:
             return inventory_archive.Archive.of(self._directory, sources, referenced, self._hosts(), commit())
         except OSError as error:
-            raise AnsibleError(f"The inventory cannot be backed up: {error.filename}: {error.strerror}. Make it readable.") from None
+            raise AnsibleError(
+                f"The inventory cannot be backed up: {error.filename}: {error.strerror}. Make it readable."
+            ) from None

@@ -1,7 +1,10 @@
-"""Plans a recovery from the backups: which region and nodes to restore, and at which region epoch. Pure: no I/O, no clock.
+"""Plans a recovery from the backups: which region and nodes to restore, and at which region epoch.
 
-Each node is restored to its own newest backup, and the nodes are merged like replicas with different lag after a promotion. The result
-has everything that the newest of them has. It takes a majority at one region epoch, because a majority has every acknowledged CP write.
+Pure: no I/O, no clock.
+
+Each node is restored to its own newest backup, and the nodes are merged like replicas with different lag after a
+promotion. The result has everything that the newest of them has. It takes a majority at one region epoch, because a
+majority has every acknowledged CP write.
 """
 
 from __future__ import annotations
@@ -18,10 +21,11 @@ from holdfast.nodes.status import majority
 
 from ..region.layout import PlacedNode, Regions
 
-#: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the others.
+#: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the
+#: others.
 STALE_SECONDS = 900
-#: How many region epochs a recovery skips. A failover or restore after the last backup may have used epochs that no backup shows, and
-#: clients may still hold versions from them.
+#: How many region epochs a recovery skips. A failover or restore after the last backup may have used epochs that no
+#: backup shows, and clients may still hold versions from them.
 EPOCH_MARGIN = 10
 MORE_ADVICE = {"Empty": ", and that the hosts have their old names", "Damaged": ", or choose an earlier -e to=<time>"}
 
@@ -72,8 +76,8 @@ class SurveyedNode(PlacedNode, total=False):
 class Backup:
     """One node's backup. `ends` is the time of its newest data.
 
-    `era` is (region epoch, whether the node was voting), and sorts backups from oldest to newest. The epoch alone is not enough, because a
-    fence and the promotion after it may share one.
+    `era` is (region epoch, whether the node was voting), and sorts backups from oldest to newest. The epoch alone is
+    not enough, because a fence and the promotion after it may share one.
     """
 
     region: str
@@ -94,8 +98,8 @@ class Backup:
         if guard.get("state") not in (*VOTING, FENCED):
             return None
         voting, primary = guard["state"] != "fenced", facts["role"] == "master"
-        # Date a replica or a fenced node by its last heartbeat (`sentinel`), because its backups continue long after its data has stopped
-        # changing.
+        # Date a replica or a fenced node by its last heartbeat (`sentinel`), because its backups continue long after
+        # its data has stopped changing.
         ends = int(facts["sentinel"]) / 1000 if facts["sentinel"] and not (voting and primary) else made["moment"]
         return cls(region, node, (int(guard["region_epoch"]), voting), primary, min(ends, limit), facts["keys"])
 
@@ -121,7 +125,9 @@ def recovery_nodes(regions: Regions, without: object) -> list[PlacedNode]:
     ]
 
 
-def recovery_plan(found: Sequence[SurveyedNode], regions: Regions, to: str, without: object, begun_in: str) -> RecoveryPlan:
+def recovery_plan(
+    found: Sequence[SurveyedNode], regions: Regions, to: str, without: object, begun_in: str
+) -> RecoveryPlan:
     """Plans the recovery from `found`, the result of recovery_survey.
 
     Returns either a "refusal", or the plan with "lines" to show to the operator.
@@ -133,21 +139,36 @@ def recovery_plan(found: Sequence[SurveyedNode], regions: Regions, to: str, with
     if any(node.get("problem") is not None for node in found):
         return {"refusal": _unreadable(found, _words(without))}
     limit = math.inf if to == "newest" else datetime.fromisoformat(to).timestamp()
-    backups = [b for node in found if node["chosen"] and (b := Backup.of(region_of[node["host"]], node["name"], node["chosen"], limit))]
+    backups = [
+        b
+        for node in found
+        if node["chosen"] and (b := Backup.of(region_of[node["host"]], node["name"], node["chosen"], limit))
+    ]
     chosen = _majority(backups, regions)
     if not chosen:
         return {"refusal": _no_majority(found, to)}
     region, restored = chosen[0].region, sorted(backup.node for backup in chosen)
     if begun_in not in ("", region):
-        return {"refusal": f"an earlier run set up {begun_in} as the active region, but these backups are of {region}. Reinstall the hosts"}
+        return {
+            "refusal": (
+                f"an earlier run set up {begun_in} as the active region, but these backups are of {region}. "
+                "Reinstall the hosts"
+            )
+        }
     guards = [made["facts"]["guard"] or {} for node in found for made in (node["newest"], node["chosen"]) if made]
     epoch = max(int(guard.get("region_epoch", 0)) for guard in guards) + EPOCH_MARGIN
     emptied = [node["name"] for node in regions[region]["nodes"] if node["name"] not in restored]
     ends = _shown(max(backup.ends for backup in chosen))
     lines = [
         "Deploy every host, building the images from this version of Holdfast",
-        *(f"Restore {b.node} of {region} to {_shown(b.ends)}: region epoch {b.era[0]}, about {b.size} Redis keys" for b in chosen),
-        *(f"Refill {node} from the other nodes: its backup is left out, too old, or from another region epoch" for node in emptied),
+        *(
+            f"Restore {b.node} of {region} to {_shown(b.ends)}: region epoch {b.era[0]}, about {b.size} Redis keys"
+            for b in chosen
+        ),
+        *(
+            f"Refill {node} from the other nodes: its backup is left out, too old, or from another region epoch"
+            for node in emptied
+        ),
         f"Activate {region} at region epoch {epoch}, then start the edges, DNS, backups and monitoring",
         f"LOST for clients: every write after {ends}",
     ]
@@ -161,14 +182,17 @@ def recovery_plan(found: Sequence[SurveyedNode], regions: Regions, to: str, with
         "emptied": emptied,
         "replicas": [node["name"] for name, other in regions.items() if name != region for node in other["nodes"]],
         "uploaded": max(node["uploaded"] for node in found),
-        "certificate": max(((node["uploaded"], node["certificate"]) for node in found if node.get("certificate")), default=(0, ""))[1],
+        "certificate": max(
+            ((node["uploaded"], node["certificate"]) for node in found if node.get("certificate")), default=(0, "")
+        )[1],
         "activated": False,
         "lines": lines,
     }
 
 
 def _majority(backups: list[Backup], regions: Regions) -> list[Backup]:
-    """Selects the backups to restore: the recent ones of the newest era for which a majority of one region's nodes has a backup.
+    """Selects the backups to restore: the recent ones of the newest era for which a majority of one region's nodes has
+    a backup.
 
     If both regions have such a majority, the primaries' backups are preferred.
     """
@@ -186,7 +210,9 @@ def _majority(backups: list[Backup], regions: Regions) -> list[Backup]:
 def _unreadable(found: Sequence[SurveyedNode], without: list[str]) -> str:
     failed = [node for node in found if node.get("problem") is not None]
     problems = "; ".join(dict.fromkeys(node["problem"] for node in failed))
-    fixes = list(dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed))
+    fixes = list(
+        dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed)
+    )
     if len(failed) < len(found):
         hosts = dict.fromkeys([*without, *(node["host"] for node in failed)])
         fixes.append(f"To recover from the other backups, add -e without={','.join(hosts)}")
@@ -197,8 +223,8 @@ def _no_majority(found: Sequence[SurveyedNode], to: str) -> str:
     ends = ", ".join(f"{node['host']}/{node['name']} {_shown(node['newest']['moment'])}" for node in found)
     wanted = "recent backups" if to == "newest" else f"backups that cover {to}"
     return (
-        f"no region has {wanted} of a majority of its nodes, so acknowledged writes could be missing. They end at: {ends or 'none'}. "
-        "Give a time that a majority covers with -e to=<time>, or leave out fewer nodes"
+        f"no region has {wanted} of a majority of its nodes, so acknowledged writes could be missing. They end at: "
+        f"{ends or 'none'}. Give a time that a majority covers with -e to=<time>, or leave out fewer nodes"
     )
 
 

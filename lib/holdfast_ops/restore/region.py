@@ -45,10 +45,12 @@ class RestoreRecord(TypedDict, total=False):
 
 
 def restore_region_unfinished(records: list[RestoreRecord], status: RegionStatus) -> RestoreRecord:
-    """The record of the unfinished restore, or {}. ``records`` come from all hosts of the region that reported ``status``.
+    """The record of the unfinished restore, or {}.
 
-    A run has ended if any host says so, because others may have been down. It is also obsolete once a node votes above its target epoch, or
-    once the other region, at or above its fence epoch, votes or is replicated by these nodes.
+    ``records`` come from all hosts of the region that reported ``status``.
+
+    A run has ended if any host says so, because others may have been down. It is also obsolete once a node votes above
+    its target epoch, or once the other region, at or above its fence epoch, votes or is replicated by these nodes.
     """
     ended = {record["run"] for record in records if record.get("ended")}
     left = [record for record in records if record["run"] not in ended and not _is_obsolete(record, status)]
@@ -68,17 +70,26 @@ def _is_obsolete(record: RestoreRecord, status: RegionStatus) -> bool:
         return node.get("state") in VOTING
 
     own, all_nodes = list(status["nodes"].values()), [*status["nodes"].values(), *status["peers"].values()]
-    others = [n for n in all_nodes if n.get("region") not in (None, status["region"]) and _epoch(n) >= int(record["fence"])]
+    others = [
+        n for n in all_nodes if n.get("region") not in (None, status["region"]) and _epoch(n) >= int(record["fence"])
+    ]
     above = any(votes(node) and _epoch(node) > _adopt(record) for node in all_nodes)
     return above or any(votes(node) or (node in own and node["role"] == "replica") for node in others)
 
 
 def _own_primaries(status: RegionStatus) -> list[NodeStatus]:
-    return [node for node in status["nodes"].values() if node.get("role") == "primary" and node.get("region") == status["region"]]
+    return [
+        node
+        for node in status["nodes"].values()
+        if node.get("role") == "primary" and node.get("region") == status["region"]
+    ]
 
 
 def _is_adopted(node: NodeStatus, adopt: int) -> bool:
-    """Whether the node votes with the restored data. Only ``history`` proves that, because a lifted fence may have the same epoch."""
+    """Whether the node votes with the restored data.
+
+    Only ``history`` proves that, because a lifted fence may have the same epoch.
+    """
     return node["state"] in VOTING and _epoch(node) == node.get("history") == adopt
 
 
@@ -115,12 +126,17 @@ def restore_region_plan(
         refusals.append(f"abandon is '{abandon}'; {_may_abandon(begun, adopted)}")
     if begun and not abandon and not same:
         refusals.append(
-            f"Run {begun['run']} started to restore this region and did not finish. Resume it with {_arguments(begun)}; afterwards "
-            f"-e undo={begun['run']} rolls it back. If it has swapped no data yet, -e abandon={begun['run']} cancels it"
+            f"Run {begun['run']} started to restore this region and did not finish. Resume it with "
+            f"{_arguments(begun)}; afterwards -e undo={begun['run']} rolls it back. "
+            f"If it has swapped no data yet, -e abandon={begun['run']} cancels it"
         )
     if undo and not begun:
         refusals += _refused_undo(records, undo)
-    unreachable = [name for name, node in status["nodes"].items() if not node.get("reachable") and name not in without and not begun]
+    unreachable = [
+        name
+        for name, node in status["nodes"].items()
+        if not node.get("reachable") and name not in without and not begun
+    ]
     if unreachable:
         refusals.append(
             f"{', '.join(unreachable)} is unreachable. Start it, or, if it is permanently lost, "
@@ -128,19 +144,24 @@ def restore_region_plan(
             "it must then be emptied before it returns"
         )
     low = [
-        name for name, node in status["nodes"].items() if node.get("reachable") and name not in without and _has_older_epoch(node, status)
+        name
+        for name, node in status["nodes"].items()
+        if node.get("reachable") and name not in without and _has_older_epoch(node, status)
     ]
     if low and not begun:
         refusals.append(
-            f"{', '.join(low)} holds data from an older region epoch, which a restore could bring back. Empty and repair it "
-            f"(runbooks/restore_node.yml with -e to=nothing), or add -e without={','.join([*without, *low])}"
+            f"{', '.join(low)} holds data from an older region epoch, which a restore could bring back. "
+            "Empty and repair it (runbooks/restore_node.yml with -e to=nothing), "
+            f"or add -e without={','.join([*without, *low])}"
         )
     if not abandon and not adopted:
         refusals += _refused_unseen(status, accept_unseen)
     if len(status["nodes"]) - len(without) < majority(len(status["nodes"])):
         refusals.append(f"Without {', '.join(without)} the region has no quorum")
     if int(status["epoch"]) == 0 and not begun:
-        refusals.append("The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`")
+        refusals.append(
+            "The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`"
+        )
     fence, adopt = _epochs(begun, status, voting and not abandon, adopted)
     fences = [int(record["fence"]) for record in records if undo and record["run"] == undo]
     follow = [name for name, peer in status["peers"].items() if peer.get("role") == "replica" and name not in without]
@@ -165,7 +186,10 @@ def restore_region_plan(
 
 
 def _refused_unseen(status: RegionStatus, accept_unseen: str) -> list[str]:
-    """Refuses unless the other region is known to be a standby. `holdfast region adopt` checks this too, but only after the swap."""
+    """Refuses unless the other region is known to be a standby.
+
+    `holdfast region adopt` checks this too, but only after the swap.
+    """
     region, peers = status["region"], list(status["peers"].values())
     if accept_unseen not in ("", region):
         return [f"accept_unseen is '{accept_unseen}', but the region being restored is {region}"]
@@ -173,13 +197,18 @@ def _refused_unseen(status: RegionStatus, accept_unseen: str) -> list[str]:
         peer
         for peer in peers
         if peer.get("reachable")
-        and (peer["role"] == "replica" or peer["state"] is None or (peer["state"] == "fenced" and peer["region"] != region))
+        and (
+            peer["role"] == "replica"
+            or peer["state"] is None
+            or (peer["state"] == "fenced" and peer["region"] != region)
+        )
     ]
     if accept_unseen or not peers or len(seen) >= majority(len(peers)):
         return []
     return [
-        f"Only {len(seen)} of {len(peers)} nodes of the other region are confirmed as standby, so it might be promoted while {region} is "
-        f"fenced. Start them, or, if you know that nobody will promote it, add -e accept_unseen={region}"
+        f"Only {len(seen)} of {len(peers)} nodes of the other region are confirmed as standby, "
+        f"so it might be promoted while {region} is fenced. "
+        f"Start them, or, if you know that nobody will promote it, add -e accept_unseen={region}"
     ]
 
 
@@ -195,7 +224,9 @@ def _epochs(begun: RestoreRecord, status: RegionStatus, voting: bool, adopted: b
         return seen + 1, seen + 2
     fence, adopt = int(begun["fence"]), _adopt(begun)
     nodes = (*status["nodes"].values(), *status["peers"].values())
-    if adopted or any(n.get("history") == n.get("region_epoch") == adopt and n["region"] == status["region"] for n in nodes):
+    if adopted or any(
+        n.get("history") == n.get("region_epoch") == adopt and n["region"] == status["region"] for n in nodes
+    ):
         return fence, adopt
     if voting:  # the fence was lifted, so its epoch cannot be used again
         fence = seen + 1
@@ -204,7 +235,12 @@ def _epochs(begun: RestoreRecord, status: RegionStatus, voting: bool, adopted: b
 
 def _refused_arguments(to: str, undo: str, abandon: str) -> list[str]:
     if sum(map(bool, (to, undo, abandon))) != 1:
-        return ["Give exactly one of -e to=<time>, -e undo=<run> to roll back a restore, or -e abandon=<run> to cancel an unfinished one"]
+        return [
+            (
+                "Give exactly one of -e to=<time>, -e undo=<run> to roll back a restore, "
+                "or -e abandon=<run> to cancel an unfinished one"
+            )
+        ]
     if to and not TIMESTAMP.fullmatch(to):
         return [f"to is '{to}'. Give one UTC time for all nodes, such as 2026-05-01T10:14:59Z"]
     return []
@@ -212,7 +248,10 @@ def _refused_arguments(to: str, undo: str, abandon: str) -> list[str]:
 
 def _may_abandon(begun: RestoreRecord, adopted: bool) -> str:
     if adopted:
-        return f"run {begun['run']} has already swapped the data: finish it with {_arguments(begun)}, then use -e undo={begun['run']}"
+        return (
+            f"run {begun['run']} has already swapped the data: "
+            f"finish it with {_arguments(begun)}, then use -e undo={begun['run']}"
+        )
     return f"the unfinished run is: {begun.get('run', 'none')}"
 
 
@@ -229,7 +268,12 @@ def _refused_undo(records: list[RestoreRecord], undo: str) -> list[str]:
         return [f"undo is '{undo}', but no such restore is recorded. Recorded: {', '.join(known) or 'none'}"]
     undone_by = next((record["run"] for record in ended if record["undo"] == undo), "")
     if undone_by:
-        return [f"Run {undone_by} has already rolled back {undo}. To return to the state before {undone_by}, use -e undo={undone_by}"]
+        return [
+            (
+                f"Run {undone_by} has already rolled back {undo}. "
+                f"To return to the state before {undone_by}, use -e undo={undone_by}"
+            )
+        ]
     return []
 
 
@@ -252,16 +296,16 @@ def restore_region_preview(compared: list[dict[str, Any]]) -> list[str]:
     for result in compared:
         if "shortage" in result:
             lines.append(
-                f"NO PREVIEW on {result['host']}: {result['shortage']}. The restore needs no second copy in memory, but this data has not "
-                "been test-loaded. For a preview, cancel and free some memory there"
+                f"NO PREVIEW on {result['host']}: {result['shortage']}. The restore needs no second copy in memory, "
+                "but this data has not been test-loaded. For a preview, cancel and free some memory there"
             )
             continue
         for mode in ("cp", "ap"):
             found = result[mode]
             newest = f"; newest write undone: {found['newest_write_undone']}" if found["newest_write_undone"] else ""
             lines.append(
-                f"{result['node']} {mode.upper()}: {found['changed']} keys get an older value, {found['gone']} disappear, "
-                f"{found['back']} come back, {found['same']} stay{newest}"
+                f"{result['node']} {mode.upper()}: {found['changed']} keys get an older value, "
+                f"{found['gone']} disappear, {found['back']} come back, {found['same']} stay{newest}"
             )
     return lines
 
@@ -275,7 +319,9 @@ def restore_region_examples(compared: list[dict[str, Any]]) -> list[str]:
 def restore_region_followed(status: RegionStatus, epoch: int, followers: list[str]) -> bool:
     """Whether all ``followers`` are connected replicas at ``epoch``, which means that they have the restored data."""
     peers = [status["peers"].get(name, {}) for name in followers]
-    return all(p.get("role") == "replica" and p.get("link") == "up" and p.get("region_epoch") == int(epoch) for p in peers)
+    return all(
+        p.get("role") == "replica" and p.get("link") == "up" and p.get("region_epoch") == int(epoch) for p in peers
+    )
 
 
 def restore_region_fenced(statuses: list[RegionStatus], epoch: int) -> list[str]:
@@ -291,7 +337,14 @@ def restore_region_fenced(statuses: list[RegionStatus], epoch: int) -> list[str]
 
 def restore_region_lifted(statuses: list[RegionStatus], epoch: int) -> list[str]:
     """The region's nodes whose fence at ``epoch`` was already lifted. That fence cannot, and need not, be set again."""
-    return sorted({name for status in statuses for name, node in status["nodes"].items() if _is_lifted(node, status["region"], epoch)})
+    return sorted(
+        {
+            name
+            for status in statuses
+            for name, node in status["nodes"].items()
+            if _is_lifted(node, status["region"], epoch)
+        }
+    )
 
 
 def _is_lifted(node: NodeStatus, region: str, epoch: int) -> bool:

@@ -1,4 +1,6 @@
-"""The filter `app_version`: recovers the role's variables from its Compose file, including files of earlier releases."""
+"""The filter `app_version`: recovers the role's variables from its Compose file, including files of earlier
+releases.
+"""
 
 from collections.abc import Mapping
 from typing import Any, TypedDict
@@ -7,8 +9,8 @@ import yaml
 from holdfast.settings import DECLARED
 
 VERSIONED = {name: setting for name, setting in DECLARED.items() if setting.variable and setting.versioned}
-#: The first release's settings, in the order in which version names hash them. Never change this list. A later setting is recorded
-#: only where it differs from its default, so adding one renames no version.
+#: The first release's settings, in the order in which version names hash them. Never change this list. A later setting
+#: is recorded only where it differs from its default, so adding one renames no version.
 ALWAYS_RECORDED = """
     NETWORK_TIMEOUT_SEC MAX_STALENESS_MS MAX_VALUE_BYTES MAX_CLOCK_DRIFT_MS OUTBOX_MAX_BYTES LOG_LEVEL
     CIRCUIT_BREAKER_THRESHOLD CIRCUIT_BREAKER_WINDOW_SEC RATE_LIMITS DRAIN_SEC AUDIT_PSEUDONYMISE""".split()
@@ -28,7 +30,9 @@ class HostVersions(TypedDict):
 
 def with_defaults(recorded: Mapping[str, Any]) -> dict[str, Any]:
     """A version's variables, including those that it omits because they have their defaults."""
-    return {setting.variable: setting.default for name, setting in VERSIONED.items() if name not in ALWAYS_RECORDED} | dict(recorded)
+    return {
+        setting.variable: setting.default for name, setting in VERSIONED.items() if name not in ALWAYS_RECORDED
+    } | dict(recorded)
 
 
 def app_version(compose_file: str) -> AppVersion:
@@ -44,7 +48,8 @@ def app_version(compose_file: str) -> AppVersion:
         "version": service["labels"].get("io.holdfast.version", ""),
         "image": service["image"],
         "tfstate": "TFSTATE" in compose["x-settings"],
-        "settings": settings | {"app_replicas": replicas, "app_cpus": limits["cpus"], "app_memory_limit": limits["memory"]},
+        "settings": settings
+        | {"app_replicas": replicas, "app_cpus": limits["cpus"], "app_memory_limit": limits["memory"]},
     }
 
 

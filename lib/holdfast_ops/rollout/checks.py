@@ -12,7 +12,9 @@ def zones_first(hosts: Sequence[str], checks: Sequence[Mapping[str, object]], at
     """
     if isinstance(at_once, list):
         return []
-    first = (host for why in ("unverified", "broken") for host, zone in zip(hosts, checks, strict=True) if zone.get(why))
+    first = (
+        host for why in ("unverified", "broken") for host, zone in zip(hosts, checks, strict=True) if zone.get(why)
+    )
     return list(dict.fromkeys(first))
 
 

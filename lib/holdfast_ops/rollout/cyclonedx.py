@@ -1,4 +1,6 @@
-"""The filter `cyclonedx`: an image's packages as a CycloneDX 1.6 bill of materials (https://cyclonedx.org/docs/1.6/json/)."""
+"""The filter `cyclonedx`: an image's packages as a CycloneDX 1.6 bill of materials
+(https://cyclonedx.org/docs/1.6/json/).
+"""
 
 import uuid
 from urllib.parse import quote
@@ -12,7 +14,10 @@ def _component(kind: str, name: str, version: str, architecture: str = "") -> di
 
 
 def cyclonedx(lines: list[str], name: str, image_id: str) -> dict[str, object]:
-    """Builds the bill of materials of the image `name` from `lines`, the output of files/inspect.sh. The result is reproducible."""
+    """Builds the bill of materials of the image `name` from `lines`, the output of files/inspect.sh.
+
+    The result is reproducible.
+    """
     packages = [line.split("\t") for line in lines if line.startswith(("deb\t", "python\t"))]
     image = {"type": "container", "bom-ref": f"{name}@{image_id}", "name": f"holdfast/{name}", "version": image_id}
     return {

@@ -10,8 +10,8 @@ def data_format_of(hosts: Sequence[Mapping[str, Any]], complete: bool, recorded:
     """Returns the deployment's data format, according to the hosts and their data.
 
     `hosts` has the results of data_format_host, and `complete` says whether they cover every zone.
-    `recorded` is the format in versions.lock.yml. That file may be missing, stale or copied from another deployment, so it is used only
-    during a recovery, or if only empty hosts were queried.
+    `recorded` is the format in versions.lock.yml. That file may be missing, stale or copied from another deployment, so
+    it is used only during a recovery, or if only empty hosts were queried.
     """
     stored = max((int(host["stored"]) for host in hosts), default=1)
     if any(host["recovering"] for host in hosts):

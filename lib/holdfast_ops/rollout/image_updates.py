@@ -9,7 +9,9 @@ Versions = Sequence[Mapping[str, Any]]  # the rolled-back entries of versions.lo
 
 
 def rolled_back(name: str, locked: Lock, left: Versions) -> dict[str, str]:
-    """Returns {image: version} for the other builds that have the same sources as the locked image, and were rolled back."""
+    """Returns {image: version} for the other builds that have the same sources as the locked image, and were rolled
+    back.
+    """
     sources = locked.get("sources", {}).get(name)
     builds = {one["images"][name]: one["version"] for one in left if sources and one["sources"].get(name) == sources}
     return {image: version for image, version in builds.items() if image != locked[name]}
@@ -19,11 +21,13 @@ def images_to_inspect(names: Sequence[str], locked: Lock, left: Versions) -> lis
     return [image for name in names for image in (locked[name], *rolled_back(name, locked, left))]
 
 
-def image_updates(names: Sequence[str], locked: Lock, left: Versions, contents: Mapping[str, str]) -> dict[str, list[str]]:
+def image_updates(
+    names: Sequence[str], locked: Lock, left: Versions, contents: Mapping[str, str]
+) -> dict[str, list[str]]:
     """Returns the names of the images to rebuild (`rebuild`), and the reasons (`lines`).
 
-    `contents` maps each image to the output of inspect.sh. An image is not rebuilt if a rolled-back build of it has no pending updates,
-    because the rebuild would reproduce that build.
+    `contents` maps each image to the output of inspect.sh. An image is not rebuilt if a rolled-back build of it has no
+    pending updates, because the rebuild would reproduce that build.
     """
     pending = {image: re.findall(r"(?m)^pending\t(\S+)", output) for image, output in contents.items()}
     rebuild, lines = [], []
@@ -34,7 +38,10 @@ def image_updates(names: Sequence[str], locked: Lock, left: Versions, contents: 
             lines.append(f"{name} has no pending security update.")
         elif tried:
             retry = f"holdfast-deploy run deploy -i INVENTORY -e to={tried[0]} -e 'reason=\"retry after a rollback\"'"
-            lines.append(f"{name} is not rebuilt: its updates ({packages}) were rolled back with version {tried[0]}. To retry: {retry}")
+            lines.append(
+                f"{name} is not rebuilt: its updates ({packages}) were rolled back with version {tried[0]}. To retry: "
+                f"{retry}"
+            )
         else:
             rebuild.append(name)
             lines.append(f"{name} is rebuilt for updates of {packages}.")
@@ -47,9 +54,17 @@ def redis_series(output: str) -> str:
 
 
 def rolled_back_sources(hashes: Mapping[str, str], locked: Lock, left: Versions) -> dict[str, Mapping[str, Any]]:
-    """Returns {name: version} for the images whose current sources differ from the locked ones and belong to a rolled-back version."""
-    changed = {name: digest for name, digest in hashes.items() if name in locked and locked.get("sources", {}).get(name) != digest}
-    return {name: version for version in left for name, digest in version["sources"].items() if changed.get(name) == digest}
+    """Returns {name: version} for the images whose current sources differ from the locked ones and belong to a
+    rolled-back version.
+    """
+    changed = {
+        name: digest
+        for name, digest in hashes.items()
+        if name in locked and locked.get("sources", {}).get(name) != digest
+    }
+    return {
+        name: version for version in left for name, digest in version["sources"].items() if changed.get(name) == digest
+    }
 
 
 FILTERS = {

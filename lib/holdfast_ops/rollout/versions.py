@@ -57,9 +57,16 @@ def versions_here(lines: Sequence[str], given: AppVersion) -> HostState:
     rows = [[*line.split(" "), ""][:3] for line in lines]
     rows = [row for row in rows if row[0] in numbers or not re.match("app_[ca]p_", row[0])]
     parts = {"app": "app_", "edge": "edge"}
-    images = {part: sorted({image for name, image, _ in rows if name.startswith(prefix)}) for part, prefix in parts.items()}
+    images = {
+        part: sorted({image for name, image, _ in rows if name.startswith(prefix)}) for part, prefix in parts.items()
+    }
     versions = {name: version for name, _, version in rows if name.startswith("app_")}
-    return {"images": images, "settings": given.get("settings", {}), "version": given.get("version", ""), "containers": versions}
+    return {
+        "images": images,
+        "settings": given.get("settings", {}),
+        "version": given.get("version", ""),
+        "containers": versions,
+    }
 
 
 def versions_behind(here: HostState, version: str, images: Mapping[str, str]) -> list[str]:
@@ -80,18 +87,32 @@ def versions_running(hosts: Mapping[str, HostState], known: Sequence[Version], l
         return recorded
     whole = [here for here in hosts.values() if all(len(images) == 1 for images in here["images"].values())]
     last = (whole or list(hosts.values()))[-1]
-    return versions_made(hosts, {name: found[0] for name, found in last["images"].items() if found}, locked, last["version"])
+    return versions_made(
+        hosts, {name: found[0] for name, found in last["images"].items() if found}, locked, last["version"]
+    )
 
 
 def versions_made(
     hosts: Mapping[str, HostState | AppVersion], images: Mapping[str, str], locked: Mapping[str, Any], name: str = ""
 ) -> Version:
-    """Builds a version from these images and the hosts' settings. ``locked`` is images_locked, which has the source hashes."""
+    """Builds a version from these images and the hosts' settings.
+
+    ``locked`` is images_locked, which has the source hashes.
+    """
     first = next(iter(hosts.values()))
     own = {host: here["settings"] for host, here in hosts.items() if here["settings"] != first["settings"]}
-    sources = {part: made for part, made in locked.get("sources", {}).items() if part in images and locked.get(part) == images[part]}
+    sources = {
+        part: made
+        for part, made in locked.get("sources", {}).items()
+        if part in images and locked.get(part) == images[part]
+    }
     called = name or first["version"] or images["app"].rpartition(":")[2][:8]
-    return {"version": called, "images": dict(images), "sources": sources, "settings": {"all": first["settings"], **own}}
+    return {
+        "version": called,
+        "images": dict(images),
+        "sources": sources,
+        "settings": {"all": first["settings"], **own},
+    }
 
 
 def same(one: Version, other: Version) -> bool:
@@ -107,19 +128,26 @@ def versions_current(known: Sequence[Version]) -> Version:
     return next((one for one in known if one.get("since") is not None and not _is_rolled_back(one)), Version())
 
 
-def versions_chosen(hosts: Mapping[str, HostState], known: Sequence[Version], locked: Mapping[str, Any], wanted: str) -> Choice:
+def versions_chosen(
+    hosts: Mapping[str, HostState], known: Sequence[Version], locked: Mapping[str, Any], wanted: str
+) -> Choice:
     """Returns {from, to}: the current version, and the one named `wanted` ({} if there is none).
 
-    `previous` names the version before the current one. During an unfinished rollback, it still names that rollback's target.
+    `previous` names the version before the current one. During an unfinished rollback, it still names that rollback's
+    target.
     """
     running, current = versions_running(hosts, known, locked), versions_current(known)
     if wanted == "previous":
-        left = next((one for one in known if _is_rolled_back(one) and any(_has(here, one) for here in hosts.values())), None)
+        left = next(
+            (one for one in known if _is_rolled_back(one) and any(_has(here, one) for here in hosts.values())), None
+        )
         if left and current:
             return {"from": left, "to": current}
         return {"from": running, "to": versions_current([one for one in known if not same(one, running)])}
     # Versions that differ only in the edge image share a name.
-    named = [one for one in known if wanted == one["version"] or wanted.endswith("-" + one["version"])] if wanted else []
+    named = (
+        [one for one in known if wanted == one["version"] or wanted.endswith("-" + one["version"])] if wanted else []
+    )
     # The image's hash alone names a version, unless that image ran with different settings.
     by_image = [one for one in known if one["version"].partition("-")[0] == wanted]
     named = named or (by_image if len({one["version"] for one in by_image}) == 1 else [])
@@ -133,11 +161,16 @@ def _has(here: HostState, version: Version) -> bool:
 
 def versions_values(version: Version, host: str) -> dict[str, Any]:
     """The role variables that deploy this version on the host."""
-    return {f"{name}_image": image for name, image in version["images"].items()} | with_defaults(settings_of(version, host))
+    return {f"{name}_image": image for name, image in version["images"].items()} | with_defaults(
+        settings_of(version, host)
+    )
 
 
 def versions_recorded(known: Sequence[Version], version: Version, at: str) -> list[Version]:
-    """The history with `version` as current since `at`, and no longer marked as rolled back. Unchanged if it is already current."""
+    """The history with `version` as current since `at`, and no longer marked as rolled back.
+
+    Unchanged if it is already current.
+    """
     current = versions_current(known)
     if current and same(current, version):
         return list(known)
@@ -160,7 +193,11 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
     for one in known:
         if _is_rolled_back(one) and settings == settings_of(one, host):
             given = with_defaults(settings)
-            runs = {name: value for name, value in with_defaults(settings_of(current, host)).items() if given.get(name) != value}
+            runs = {
+                name: value
+                for name, value in with_defaults(settings_of(current, host)).items()
+                if given.get(name) != value
+            }
             return {"version": one["version"], "left": one["left"], "runs": runs}
     return {}
 

@@ -8,13 +8,18 @@ from typing import Any
 
 from holdfast import moments
 
-BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), "true") | dict.fromkeys(("false", "no", "n", "off", "0"), "false")
+BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), "true") | dict.fromkeys(
+    ("false", "no", "n", "off", "0"), "false"
+)
 UNITS = {"d": 86_400, "h": 3_600, "m": 60, "min": 60, "s": 1, "sec": 1, "": 1}
 AMOUNT = re.compile(r"(\d+(?:\.\d+)?) ?(d|h|min|m|sec|s|$) ?")
 
 
 def utc_timestamp(given: object) -> str:
-    """Formats a time like 2026-05-01T10:14:59Z. YAML or JSON may already have turned ``given`` into a number or a datetime."""
+    """Formats a time like 2026-05-01T10:14:59Z.
+
+    YAML or JSON may already have turned ``given`` into a number or a datetime.
+    """
     return str(given) if timestamp_error(given) else moments.format_time(moments.parse(str(given)))
 
 
@@ -36,7 +41,10 @@ def duration_seconds(given: object) -> float | str:
 
 
 def node_names(given: object, nodes: list[dict[str, Any]]) -> list[str]:
-    """Parses a list, or text with commas, spaces or brackets. A host expands to its nodes, and <host>/<node> to that node."""
+    """Parses a list, or text with commas, spaces or brackets.
+
+    A host expands to its nodes, and <host>/<node> to that node.
+    """
     words = re.findall(r"""[^\s,'"\[\]]+""", str(given or ""))
     known = {node["name"] for node in nodes}
     names: list[str] = []
@@ -52,4 +60,6 @@ def run_name(given: object) -> str:
     return found[-1] if found else str(given)
 
 
-FILTERS = {function.__name__: function for function in (utc_timestamp, timestamp_error, duration_seconds, node_names, run_name)}
+FILTERS = {
+    function.__name__: function for function in (utc_timestamp, timestamp_error, duration_seconds, node_names, run_name)
+}

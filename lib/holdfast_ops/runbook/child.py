@@ -1,7 +1,7 @@
 """Starts another Ansible process with this run's inventory, variables, connection options and passwords.
 
-Nobody is there to answer a second prompt, and a pipe can be read only once. So the child gets what this process has already read, through
-pipes: a secret is never added to a command line, the environment or a file.
+Nobody is there to answer a second prompt, and a pipe can be read only once. So the child gets what this process has
+already read, through pipes: a secret is never added to a command line, the environment or a file.
 """
 
 import dataclasses
@@ -33,7 +33,8 @@ ENVIRONMENT = {
     "ANSIBLE_ASK_PASS": "false",
     "ANSIBLE_BECOME_ASK_PASS": "false",
     "ANSIBLE_ASK_VAULT_PASS": "false",
-    # Force plain output. ansible-runner's callback rewrites the output whenever it is on the search path, so override that path too.
+    # Force plain output. ansible-runner's callback rewrites the output whenever it is on the search path, so override
+    # that path too.
     "ANSIBLE_CALLBACK_PLUGINS": f"{ROOT}/plugins/callback",
     "ANSIBLE_CALLBACKS_ENABLED": "holdfast_evidence",
     "ANSIBLE_STDOUT_CALLBACK": "default",
@@ -69,9 +70,12 @@ class Launcher:
 
         prompted = {option: self.passwords[name] for name, option in PROMPTS.items() if self.passwords.get(name)}
         stdin = piped("".join(f"{password}\n" for password in prompted.values()).encode(errors="surrogateescape"))
-        # Ansible would strip the whitespace around a piped password. Such a password can only come from a script, so pass the script.
+        # Ansible would strip the whitespace around a piped password. Such a password can only come from a script, so
+        # pass the script.
         vault_ids = [
-            f"{label}@/dev/fd/{piped(secret.bytes)}" if secret.bytes == secret.bytes.strip() else f"{label}@{secret.filename}"
+            f"{label}@/dev/fd/{piped(secret.bytes)}"
+            if secret.bytes == secret.bytes.strip()
+            else f"{label}@{secret.filename}"
             for label, secret in self.loader._vault.secrets or ()
         ]
         if vault_ids:
@@ -81,7 +85,9 @@ class Launcher:
             command[:1] = [sys.executable, "-m", "ansible", program.partition("-")[2] or "adhoc"]
         command += [f"--inventory={source}" for source in context.CLIARGS["inventory"]]
         command += [f"--extra-vars={value}" for value in context.CLIARGS["extra_vars"]]
-        command += [f"{option}={context.CLIARGS[name]}" for name, option in OPTIONS.items() if context.CLIARGS.get(name)]
+        command += [
+            f"{option}={context.CLIARGS[name]}" for name, option in OPTIONS.items() if context.CLIARGS.get(name)
+        ]
         try:
             return subprocess.Popen(
                 command,

@@ -1,6 +1,8 @@
-"""What happens on the hosts after a run has ended: the rollback, and single modules such as the one that releases the lock.
+"""What happens on the hosts after a run has ended: the rollback, and single modules such as the one that releases the
+lock.
 
-No play runs after one that failed, so each of these is a new Ansible process with the operator's inventory and variables.
+No play runs after one that failed, so each of these is a new Ansible process with the operator's inventory and
+variables.
 """
 
 import dataclasses
@@ -37,7 +39,10 @@ class Undo:
 
     @property
     def always(self) -> bool:
-        """Whether this undo step runs even after phase 5 Switch has begun. Such steps only remove temporary resources."""
+        """Whether this undo step runs even after phase 5 Switch has begun.
+
+        Such steps only remove temporary resources.
+        """
         return bool(self.what.get("always"))
 
     @property
@@ -57,11 +62,16 @@ def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) ->
 
 
 class LiteralDumper(yaml.SafeDumper):
-    """Tags strings that contain Jinja delimiters as !unsafe, so that Ansible does not render values such as `reason` a second time."""
+    """Tags strings that contain Jinja delimiters as !unsafe, so that Ansible does not render values such as `reason` a
+    second time.
+    """
 
 
 LiteralDumper.add_representer(
-    str, lambda dumper, text: dumper.represent_scalar("!unsafe", text) if re.search(r"\{[{%#]", text) else dumper.represent_str(text)
+    str,
+    lambda dumper, text: (
+        dumper.represent_scalar("!unsafe", text) if re.search(r"\{[{%#]", text) else dumper.represent_str(text)
+    ),
 )
 
 
@@ -85,7 +95,8 @@ def write(file: Path, undo: list[Undo], declared: Any) -> None:
         plays[0]["vars"] = {declaration.VARIABLE: declared}
     plain = json.loads(json.dumps(plays))  # PyYAML cannot dump Ansible's str subclasses
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
-    for name in ("group_vars", "callback_plugins"):  # link these so that the rollback gets a runbook's variables and settings
+    # link these so that the rollback gets a runbook's variables and settings
+    for name in ("group_vars", "callback_plugins"):
         if not (link := file.with_name(name)).is_symlink():
             link.symlink_to(ROOT / "playbooks" / name)
 
@@ -119,15 +130,23 @@ class Rollback:
         if not causes:
             return ""
         retry_command = shlex.join(["ansible-playbook", str(self.directory / PLAYBOOK)])
-        return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {retry_command} with this run's options."
+        return (
+            f"The rollback is INCOMPLETE: {'; '.join(causes)}. "
+            f"Fix that, then run {retry_command} with this run's options."
+        )
 
     def warnings(self) -> list[str]:
         """The messages of the undo steps that begin with WARNING."""
-        return [json.loads(text) for text in dict.fromkeys(re.findall(r'^ *"msg": ("WARNING: .*")$', self._output(), re.MULTILINE))]
+        return [
+            json.loads(text)
+            for text in dict.fromkeys(re.findall(r'^ *"msg": ("WARNING: .*")$', self._output(), re.MULTILINE))
+        ]
 
     def _play(self, *options: str) -> int | None:
         with (self.directory / LOG).open("a") as output:
-            self.process = self.launcher.start("ansible-playbook", [str(self.directory / PLAYBOOK), *options], output, detached=self.drill)
+            self.process = self.launcher.start(
+                "ansible-playbook", [str(self.directory / PLAYBOOK), *options], output, detached=self.drill
+            )
             return wait(self.process, DRILL_ROLLBACK_SECONDS if self.drill else ROLLBACK_SECONDS)[0]
 
     def _output(self) -> str:
@@ -136,13 +155,22 @@ class Rollback:
 
 
 def _errors(output: str) -> list[str]:
-    return [line[:400] for line in re.findall(r"^\[ERROR\]: (?:(?:Task|Action|Module) failed: )*(.*)", output, re.MULTILINE)]
+    return [
+        line[:400] for line in re.findall(r"^\[ERROR\]: (?:(?:Task|Action|Module) failed: )*(.*)", output, re.MULTILINE)
+    ]
 
 
 def start_module(
-    launcher: Launcher, warn: Callable[[str], None], hosts: list[str], become: bool, module: str, arguments: dict[str, str]
+    launcher: Launcher,
+    warn: Callable[[str], None],
+    hosts: list[str],
+    become: bool,
+    module: str,
+    arguments: dict[str, str],
 ) -> Callable[[], ModuleFailures]:
-    """Start a module or action of role `evidence`. The returned function waits for it, and returns the hosts on which it failed.
+    """Start a module or action of role `evidence`.
+
+    The returned function waits for it, and returns the hosts on which it failed.
 
     This uses no thread, because it also runs in exit handlers.
     """
@@ -167,11 +195,16 @@ def start_module(
 
     def failed_hosts() -> ModuleFailures:
         code, output = wait(process, MODULE_SECONDS)
-        failed = [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)]
+        failed = [
+            host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)
+        ]
         ending = f"timed out after {MODULE_SECONDS} s" if code is None else f"exit code {code}"
         message = [ending, *_errors(output)][-1]
         if failed:
             warn(f"{module}: {message}")
-        return {host: message if re.search(rf"^{re.escape(host)} \| FAILED", output, re.MULTILINE) else "" for host in failed}
+        return {
+            host: message if re.search(rf"^{re.escape(host)} \| FAILED", output, re.MULTILINE) else ""
+            for host in failed
+        }
 
     return failed_hosts

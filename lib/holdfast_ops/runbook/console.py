@@ -1,4 +1,7 @@
-"""A runbook's terminal output. Progress is shown only if Ansible's own output goes to a log; the summary is always shown."""
+"""A runbook's terminal output.
+
+Progress is shown only if Ansible's own output goes to a log; the summary is always shown.
+"""
 
 import contextlib
 import json
@@ -23,8 +26,15 @@ def _value(value: Any) -> str:
 
 
 def _fields(fields: dict[str, Any]) -> str:
-    """A mapping as one line, headed by its event name if it has one. Values stay quoted: a user's key may contain a comma."""
-    pairs = [f"{str(name).replace('_', ' ')} {_value(value)}" for name, value in fields.items() if name != "event" and value != []]
+    """A mapping as one line, headed by its event name if it has one.
+
+    Values stay quoted: a user's key may contain a comma.
+    """
+    pairs = [
+        f"{str(name).replace('_', ' ')} {_value(value)}"
+        for name, value in fields.items()
+        if name != "event" and value != []
+    ]
     title = str(fields.get("event", "")).replace("_", " ").capitalize()
     return ": ".join(filter(None, [title, ", ".join(pairs)]))
 
@@ -38,7 +48,10 @@ def lines(value: Any) -> list[str]:
             value = json.loads(value)
     if isinstance(value, dict):
         value = _fields(value)
-    return ["".join(char if char.isprintable() else ascii(char)[1:-1] for char in line) for line in str(value).rstrip().split("\n")]
+    return [
+        "".join(char if char.isprintable() else ascii(char)[1:-1] for char in line)
+        for line in str(value).rstrip().split("\n")
+    ]
 
 
 def is_attended() -> bool:
@@ -49,7 +62,10 @@ def is_attended() -> bool:
 
 
 class Console:
-    """Prints progress. It ignores a closed pipe or lost terminal, because the gate and the rollback must not fail on output."""
+    """Prints progress.
+
+    It ignores a closed pipe or lost terminal, because the gate and the rollback must not fail on output.
+    """
 
     def __init__(self, display: Any) -> None:
         self._display, self._previous = display, ""
@@ -87,7 +103,9 @@ class Console:
             self._printed_at = time.monotonic()
 
     def _write(self, text: str) -> None:
-        """Write to stdout's file descriptor directly, so that a worker forked meanwhile cannot inherit sys.stdout's lock while held."""
+        """Write to stdout's file descriptor directly, so that a worker forked meanwhile cannot inherit sys.stdout's
+        lock while held.
+        """
         with contextlib.suppress(OSError):
             os.write(sys.stdout.fileno(), text.encode(errors="replace"))
 

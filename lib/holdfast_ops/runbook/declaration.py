@@ -50,7 +50,9 @@ class Argument:
 
 #: Every runbook accepts these. Role evidence checks them.
 COMMON = {
-    "reason": Argument("reason", "an explanation or ticket for the record, at least 8 characters", metavar='"..."', required=True),
+    "reason": Argument(
+        "reason", "an explanation or ticket for the record, at least 8 characters", metavar='"..."', required=True
+    ),
     "confirm": Argument("confirm", "answer the confirmation prompt, if there is one", metavar="<name>"),
     "take_over_lock": Argument("take_over_lock", "take over the lock of a dead run", metavar="<holder>"),
 }

@@ -47,15 +47,23 @@ def publish_metrics(root: Path, hosts: list[str], upload: Callable[[str], list[s
     if code != 0:
         warn(f"holdfast evidence metrics: {error}")
     if failed := upload(output) if code == 0 else hosts:
-        warn(f"Could not publish the drill metrics on {', '.join(failed)}. The next drill from this control machine publishes them.")
+        warn(
+            f"Could not publish the drill metrics on {', '.join(failed)}. "
+            "The next drill from this control machine publishes them."
+        )
 
 
 def holdfast(*arguments: str) -> tuple[int, str, str]:
-    """Run `holdfast evidence`. Returns the exit code (-1 if it did not start or timed out), stdout, and the end of its error output."""
+    """Run `holdfast evidence`.
+
+    Returns the exit code (-1 if it did not start or timed out), stdout, and the end of its error output.
+    """
     env = os.environ | {"PYTHONPATH": str(SOURCE)}
     command = [sys.executable, "-m", "holdfast", "evidence", *arguments]
     try:
-        done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS)
+        done = subprocess.run(
+            command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS
+        )
     except (OSError, subprocess.SubprocessError) as error:
         return -1, "", str(error)[-300:]
     return done.returncode, done.stdout, (done.stderr or done.stdout).strip()[-300:]

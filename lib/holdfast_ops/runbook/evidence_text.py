@@ -8,7 +8,9 @@ from typing import Any
 
 
 def evidence_option(value: Any, name: str) -> str:
-    """Formats the argument of `-e` that sets `name`, quoted so that both the shell and Ansible pass `value` on unchanged."""
+    """Formats the argument of `-e` that sets `name`, quoted so that both the shell and Ansible pass `value` on
+    unchanged.
+    """
     text = str(value)
     if re.fullmatch(r"[\w@:./+-]+", text, re.ASCII):
         return f"{name}={text}"
@@ -16,7 +18,10 @@ def evidence_option(value: Any, name: str) -> str:
 
 
 def evidence_printable(value: Any) -> Any:
-    """Escapes control and formatting characters in every string. Ansible prints U+202E raw, which reverses the rest of the line."""
+    """Escapes control and formatting characters in every string.
+
+    Ansible prints U+202E raw, which reverses the rest of the line.
+    """
     if isinstance(value, str):
         return "".join(char if char.isprintable() else char.encode("unicode_escape").decode() for char in value)
     if isinstance(value, Mapping):

@@ -1,18 +1,21 @@
 """Finds -e options whose value Ansible would cut short or fail to parse, and quotes them correctly.
 
-Ansible splits NAME=VALUE text at spaces and drops the words that have no `=`, so `-e 'key=cart 17'` means the key `cart`.
-Shared by holdfast-deploy, which runs without Ansible, and by the supervisor.
+Ansible splits NAME=VALUE text at spaces and drops the words that have no `=`, so `-e 'key=cart 17'` means the key
+`cart`. Shared by holdfast-deploy, which runs without Ansible, and by the supervisor.
 """
 
 import json
 import re
 from collections.abc import Sequence
 
-#: Runbook arguments that hold free text. They are never rendered as templates, because clients choose the names of keys.
+#: Runbook arguments that hold free text. They are never rendered as templates, because clients choose the names of
+#: keys.
 TEXT = ("reason", "key", "prefix", "confirm", "take_over_lock")
-#: The other runbook arguments without an underscore in their names. Names with one, such as role and connection variables, are recognized
-#: without a list.
-PLAIN = "abandon back by drill face fault gone host mode node only out reboot renew replay stage to undo without write".split()
+#: The other runbook arguments without an underscore in their names. Names with one, such as role and connection
+#: variables, are recognized without a list.
+PLAIN = (
+    "abandon back by drill face fault gone host mode node only out reboot renew replay stage to undo without write"
+).split()
 
 OPTION = re.compile(r"-[bCDJkKv]*e=?|--ex[a-z-]*=?")
 QUOTED = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'""", re.DOTALL)
@@ -22,7 +25,10 @@ DELIMITERS = (("{{", "}}"), ("{%", "%}"), ("{#", "#}"))
 
 
 def corrected(command: Sequence[str]) -> list[str]:
-    """The command with every -e value quoted so that Ansible reads all of it. Equal to `command` if nothing needs fixing."""
+    """The command with every -e value quoted so that Ansible reads all of it.
+
+    Equal to `command` if nothing needs fixing.
+    """
     result: list[str] = []
     rest = list(command)
     while rest:

@@ -1,7 +1,7 @@
 """The gate between a runbook's plays: a play starts only if all earlier plays passed.
 
-Ansible does not guarantee this. After hosts fail, it still starts the next play if that play has other hosts. With `any_errors_fatal` it
-also counts an unreachable host twice, and then fails to notice that no host is left.
+Ansible does not guarantee this. After hosts fail, it still starts the next play if that play has other hosts. With
+`any_errors_fatal` it also counts an unreachable host twice, and then fails to notice that no host is left.
 """
 
 import re
@@ -37,7 +37,10 @@ class Gate:
         return "run"
 
     def passed(self, outcome: Outcome, phase: int | None) -> bool:
-        """Whether the run may continue. Phases 1 Open and 8 Close tolerate unreachable hosts, unless the play needs all of them."""
+        """Whether the run may continue.
+
+        Phases 1 Open and 8 Close tolerate unreachable hosts, unless the play needs all of them.
+        """
         tolerated = phase in (OPEN, CLOSE) and outcome.left and not outcome.aborted
         self._shut = bool(outcome.failed or (outcome.lost and not tolerated))
         return not self._shut

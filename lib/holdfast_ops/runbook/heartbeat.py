@@ -1,4 +1,7 @@
-"""Shows that a drill is still running. Role `monitoring` renews the drill's silences only while this file stays fresh."""
+"""Shows that a drill is still running.
+
+Role `monitoring` renews the drill's silences only while this file stays fresh.
+"""
 
 import contextlib
 import os

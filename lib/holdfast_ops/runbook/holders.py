@@ -12,7 +12,10 @@ def operator() -> str:
 
 
 def dead_runs(lock: LockHolder, holder: str, runbook: str = "") -> list[str]:
-    """The lock's run, if `holder` started it on this machine and its process is gone. With `runbook`, only a run of that."""
+    """The lock's run, if `holder` started it on this machine and its process is gone.
+
+    With `runbook`, only a run of that.
+    """
     if lock.get("holder") != holder or runbook not in ("", lock["runbook"]):
         return []
     try:

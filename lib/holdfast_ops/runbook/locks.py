@@ -1,4 +1,7 @@
-"""The hosts on which a run holds the runbook lock. Role `evidence` takes it; this commits and releases it outside the plays."""
+"""The hosts on which a run holds the runbook lock.
+
+Role `evidence` takes it; this commits and releases it outside the plays.
+"""
 
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
@@ -38,5 +41,7 @@ class Locks:
         failures: ModuleFailures = {}
         for file in sorted(set(files.values())):
             alike = [host for host in files if files[host] == file]
-            failures |= self._start_module(alike, file.become, MODULE, {"state": state, "path": file.path, "run": self._run})()
+            failures |= self._start_module(
+                alike, file.become, MODULE, {"state": state, "path": file.path, "run": self._run}
+            )()
         return failures

@@ -9,7 +9,8 @@ from typing import Any, TypedDict
 
 from holdfast.evidence.record_json import PhaseRecord, RunRecord
 
-#: Names of arguments whose values are not recorded. `prefix` is included because, like `key`, it reveals a user's key or part of one.
+#: Names of arguments whose values are not recorded. `prefix` is included because, like `key`, it reveals a user's key
+#: or part of one.
 SECRET = re.compile(r"password|secret|passphrase|token|key|^prefix$", re.IGNORECASE)
 HIDDEN = "(not recorded)"
 SLOWEST = 5
@@ -46,9 +47,15 @@ def without_secrets(data: Any, name: str = "") -> Any:
 
 
 def redacted_arguments(given: dict[str, Any]) -> dict[str, Any]:
-    """The arguments with secrets redacted, even if repeated under another name: `confirm` may contain the user's key."""
+    """The arguments with secrets redacted, even if repeated under another name: `confirm` may contain the user's
+    key.
+    """
     hidden = {str(value) for name, value in given.items() if SECRET.search(name) and not isinstance(value, bool)}
-    return dict(without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()}))
+    return dict(
+        without_secrets(
+            {name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()}
+        )
+    )
 
 
 @dataclasses.dataclass

@@ -1,4 +1,6 @@
-"""Makes Ctrl-C, SIGTERM and a closed terminal end a run in the same way: Ansible stops its workers, then the exit handlers run."""
+"""Makes Ctrl-C, SIGTERM and a closed terminal end a run in the same way: Ansible stops its workers, then the exit
+handlers run.
+"""
 
 import contextlib
 import os
@@ -16,7 +18,9 @@ class Signals:
         self.received = 0
         self._pid = os.getpid()
         self._instead: Callable[[], None] | None = None
-        self._previous: dict[int, Any] = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
+        self._previous: dict[int, Any] = {
+            number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+        }
         for number, handler in self._previous.items():
             if handler != signal.SIG_IGN:  # under nohup, the run outlives its terminal
                 signal.signal(number, self._handle)
@@ -32,7 +36,8 @@ class Signals:
             try:
                 self._previous[signal.SIGINT](signal.SIGINT, frame)  # stops the workers and raises KeyboardInterrupt
             finally:
-                signal.signal(signal.SIGINT, self._handle)  # Ansible resets it, so a second Ctrl-C would kill the process
+                # Ansible resets it, so a second Ctrl-C would kill the process
+                signal.signal(signal.SIGINT, self._handle)
 
     @contextlib.contextmanager
     def ignored(self, notify: Callable[[], None]) -> Iterator[None]:
@@ -44,7 +49,10 @@ class Signals:
             self._instead = None
 
     def reraise(self) -> None:
-        """Die of the SIGTERM or SIGHUP that was received, as its sender expects. After Ctrl-C, Ansible exits with 99."""
+        """Die of the SIGTERM or SIGHUP that was received, as its sender expects.
+
+        After Ctrl-C, Ansible exits with 99.
+        """
         if self.received in (signal.SIGTERM, signal.SIGHUP):
             signal.signal(self.received, signal.SIG_DFL)
             signal.raise_signal(self.received)

@@ -71,10 +71,15 @@ class Stop:
 
     def _cause(self) -> str:
         hosts = ", ".join(self.failures) or "a host"
-        return f"The run ended in {self.title}, as {hosts} " + ("did not answer." if self.lost else f"failed at '{self.task}'.")
+        return f"The run ended in {self.title}, as {hosts} " + (
+            "did not answer." if self.lost else f"failed at '{self.task}'."
+        )
 
     def _next(self) -> str:
-        return f"{'Restore SSH access' if self.lost else 'Fix the cause'}, then {self.next_step or 'run the same command again'}."
+        return (
+            f"{'Restore SSH access' if self.lost else 'Fix the cause'}, "
+            f"then {self.next_step or 'run the same command again'}."
+        )
 
     def recorded(self, state: str) -> str:
         return f"{self._cause()} {state} {self._next()}"
@@ -83,23 +88,34 @@ class Stop:
         first = next(iter(self.failures.values()), None)
         if first and first.is_check and not self.lost:
             where = "" if first.once else f", on {', '.join(self.failures)}"
-            cause = f"The run ended in {self.title}{where}: {first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
+            cause = (
+                f"The run ended in {self.title}{where}: "
+                f"{first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
+            )
             if state != UNCHANGED:  # a check cannot know about a drill's fault
                 cause = cause.replace(f" {UNCHANGED}", "")
             # Do not suggest repeating the same command: a failed check's message may ask for other arguments.
-            return [("Cause", cause if state in cause else f"{cause} {state}"), *([("Next", self._next())] if self.next_step else [])]
+            return [
+                ("Cause", cause if state in cause else f"{cause} {state}"),
+                *([("Next", self._next())] if self.next_step else []),
+            ]
         cause = f"{self._cause()} {state}\n{first.message if first else ''}".rstrip()
         return [("Cause", cause), ("Next", self._next() + ("" if self.next_step else same_command()))]
 
 
 def same_command() -> str:
-    """This run's command on a line of its own; nothing if it carries a credential, because output ends up in CI logs and tickets."""
+    """This run's command on a line of its own; nothing if it carries a credential, because output ends up in CI logs
+    and tickets.
+    """
     command = os.environ.get("HOLDFAST_COMMAND") or shlex.join(sys.argv)
     return "" if CREDENTIAL.search(command) else f"\n{command}"
 
 
 def state(phase: int | None, switch_started: bool, rolled_back: bool) -> str:
-    """Describe the state that the run leaves behind. `switch_started`: phase 5 Switch has changed something, or may have."""
+    """Describe the state that the run leaves behind.
+
+    `switch_started`: phase 5 Switch has changed something, or may have.
+    """
     if switch_started:
         return "The switch (phase 5) had begun, so it was not rolled back."
     if rolled_back:
@@ -111,5 +127,7 @@ def next_step(play: Any) -> str:
     """The play's `next_step` variable, which says how to continue when repeating the same command would be wrong."""
     template = play.vars.get("next_step", "")
     with contextlib.suppress(AnsibleError):
-        return str(Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(template)).rstrip(". ")
+        return str(
+            Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(template)
+        ).rstrip(". ")
     return ""

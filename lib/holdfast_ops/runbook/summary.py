@@ -6,14 +6,17 @@ from pathlib import Path
 from holdfast.evidence.record_json import RunRecord
 
 Row = tuple[str, str]
-#: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads them.
+#: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads
+#: them.
 UNLISTED = ("record.json", "report.html", "probe.*", "group_vars", "callback_plugins")
 
 
 def rows(record: RunRecord, directory: Path) -> list[Row]:
     """The verdict, what was measured, and what the run wrote into `directory`."""
     facts = record["facts"]
-    found = [("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))]
+    found = [
+        ("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))
+    ]
     # Older records have no loss window, and their rpo_seconds leaves out writes lost after the fault.
     window, after = record.get("loss_window_seconds"), record.get("lost_acked_after_fault") or 0
     for label, name, seconds, bound in (
@@ -41,7 +44,9 @@ def _recovered(counts: Mapping[str, int]) -> str:
     if not counts["found"]:
         return "no unreplicated writes found"
     drills = f" ({counts['drill']} from drills)" if counts["drill"] else ""
-    left = f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
+    left = (
+        f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
+    )
     return f"{counts['recovered']} of {counts['found']} possibly unreplicated writes{drills}{left}"
 
 

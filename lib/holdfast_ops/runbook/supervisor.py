@@ -1,9 +1,12 @@
-"""Supervises a runbook: checks its arguments, stops it after a failed phase, records it, and prints its progress and result.
+"""Supervises a runbook: checks its arguments, stops it after a failed phase, records it, and prints its progress and
+result.
 
-Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable HOLDFAST_RUN, which Ansible's
-workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open on, so even a killed run leaves a record.
+Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable
+HOLDFAST_RUN, which Ansible's workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open
+on, so even a killed run leaves a record.
 
-A run that fails before phase 5 Switch is rolled back. So is an interrupted drill; other interrupted runs are left to be resumed.
+A run that fails before phase 5 Switch is rolled back. So is an interrupted drill; other interrupted runs are left to be
+resumed.
 """
 
 import atexit
@@ -29,7 +32,19 @@ from holdfast.evidence.record_json import RunRecord
 from holdfast.region.lock_json import LockHolder
 
 from ..version import commit
-from . import arguments, cleanup, declaration, drill_evidence, heartbeat, holders, locks, operator_key, record, stop, summary
+from . import (
+    arguments,
+    cleanup,
+    declaration,
+    drill_evidence,
+    heartbeat,
+    holders,
+    locks,
+    operator_key,
+    record,
+    stop,
+    summary,
+)
 from .child import Launcher
 from .console import Console, is_attended
 from .gate import CLOSE, PHASE, PREPARE, RELEASE, SWITCH, Gate, phase_number
@@ -38,7 +53,8 @@ from .signals import Signals
 
 #: Actions that contact no host. Their time counts as Ansible overhead.
 CONTROLLER_ACTIONS = re.compile(
-    r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)"
+    r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|"
+    r"import)_\w+)"
 )
 
 
@@ -56,14 +72,18 @@ def host_aliases(playbook: Any) -> dict[str, list[str]]:
             known = manager.get_vars(host=host)
             template = Templar(playbook._loader, variables=known).template
             found[host.name] = [
-                str(template(known[name])) for name in ("ansible_host", "address", "public_address", "zone") if name in known
+                str(template(known[name]))
+                for name in ("ansible_host", "address", "public_address", "zone")
+                if name in known
             ]
     return found
 
 
 def define_renamed_outputs(playbook: Any) -> None:
     """Define the old names as inventory variables, so that they can also be read through hostvars."""
-    aliases = playbook._loader.load_from_file(str(Path(__file__).with_name("renamed_outputs.yml")), trusted_as_template=True)
+    aliases = playbook._loader.load_from_file(
+        str(Path(__file__).with_name("renamed_outputs.yml")), trusted_as_template=True
+    )
     playbook.get_plays()[0].get_variable_manager()._inventory.groups["all"].vars.update(aliases)
 
 
@@ -102,7 +122,10 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if self.disabled:
             return
         if context.CLIARGS.get("start_at_task"):
-            raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
+            raise SystemExit(
+                "--start-at-task would skip the runbook's lock and checks. "
+                "Run it from the start, which is safe to repeat."
+            )
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = holders.operator()
         self.launcher = Launcher(playbook._loader, passwords={})
@@ -111,7 +134,13 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         runbook_gate.install(self._admit, self._passed)
         self._start_module = functools.partial(cleanup.start_module, self.launcher, self.console.warning)
         given = dict(load_extra_vars(playbook._loader))
-        self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
+        self.run = {
+            "name": f"{stamp}-{path.stem}",
+            "runbook": path.stem,
+            "operator": operator,
+            "pid": os.getpid(),
+            "gate": True,
+        }
         self.run |= {"given": sorted(given), "attended": is_attended()}
         self.locks = locks.Locks(self.run["name"], self._start_module)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
@@ -124,7 +153,10 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         atexit.register(self._exiting)
 
     def _read_arguments(self, playbook: Any, path: Path) -> None:
-        """Check the -e arguments and normalize them in place. Ansible parses them once, and every play reads that same dictionary."""
+        """Check the -e arguments and normalize them in place.
+
+        Ansible parses them once, and every play reads that same dictionary.
+        """
         given = load_extra_vars(playbook._loader)
         self.declared = playbook.get_plays()[0].vars.get(declaration.VARIABLE)
         try:
@@ -134,7 +166,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if path.name != cleanup.PLAYBOOK:
             if refusal := arguments.refusal(sys.argv, given, path, declared):
                 self._refuse(refusal)
-            if declared is not None and context.CLIARGS.get("skip_tags"):  # it could skip the task that rejects partial runs
+            # it could skip the task that rejects partial runs
+            if declared is not None and context.CLIARGS.get("skip_tags"):
                 self._refuse("--skip-tags would skip checks and steps of the runbook. Run it without that option.")
         given.update(arguments.normalized(given, lambda: host_aliases(playbook), declared or {}))
 
@@ -144,7 +177,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self.failures.clear()
-        # Plays imported from outside runbooks/ belong to the current phase. Ansible announces a play without hosts even if it is skipped.
+        # Plays imported from outside runbooks/ belong to the current phase. Ansible announces a play without hosts even
+        # if it is skipped.
         if source(play).parent.name == "runbooks" and not self.gate.skips(str(play.get_name())):
             self._enter_phase(str(play.get_name()).strip())
 
@@ -157,7 +191,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             parent = parent._parent
         started = time.monotonic()
         self.task = Task(
-            str(task.get_name()), bool(CONTROLLER_ACTIONS.fullmatch(task.action)), task.action == locks.MODULE, started, started
+            str(task.get_name()),
+            bool(CONTROLLER_ACTIONS.fullmatch(task.action)),
+            task.action == locks.MODULE,
+            started,
+            started,
         )
         if self.phase:
             self.phase.tasks.append(self.task)
@@ -198,9 +236,14 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             raise KeyboardInterrupt
         name = str(play.get_name())
         decision = self.gate.admit(name)
-        may_change = phase_number(name) in (0, *range(PREPARE, CLOSE)) and not source(play).match("playbooks/preflight.yml")
+        may_change = phase_number(name) in (0, *range(PREPARE, CLOSE)) and not source(play).match(
+            "playbooks/preflight.yml"
+        )
         if decision == "run" and may_change and self.record_file and (refusals := self.locks.commit()):
-            failures = {host: stop.Failure("Renew the lock", message, is_check=True, once=False) for host, message in refusals.items()}
+            failures = {
+                host: stop.Failure("Renew the lock", message, is_check=True, once=False)
+                for host, message in refusals.items()
+            }
             self.stop = stop.Stop(f"the play {name}", None, failures, lost=False, next_step="")
             return "stop"
         return decision
@@ -229,12 +272,21 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         elif self.record_file:
             with self._sharing():
                 self.console.status("Sending the record to the monitors")
-        checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
+        checked = (
+            [("Verdict", "dry run passed; nothing was changed")]
+            if context.CLIARGS.get("check") and not self.stop
+            else []
+        )
         self.console.summary(self._result() or checked, failure)
 
     def _result(self) -> list[summary.Row]:
-        """The summary rows. Rereads record.json, because a drill's report adds measurements and may change the verdict."""
-        return summary.rows(json.loads(self.record_file.read_text()), self.record_file.parent) if self.record_file else []
+        """The summary rows.
+
+        Rereads record.json, because a drill's report adds measurements and may change the verdict.
+        """
+        return (
+            summary.rows(json.loads(self.record_file.read_text()), self.record_file.parent) if self.record_file else []
+        )
 
     def _handle_failure(self, stopped: stop.Stop) -> list[summary.Row]:
         """Roll back what can be rolled back; returns the cause and the next step."""
@@ -242,7 +294,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         rolls_back = not switch_started and not all(one.always for one in self.undo)
         incomplete, warnings = self._roll_back(everything=rolls_back)
         state = " ".join([incomplete or stop.state(stopped.number, switch_started, rolls_back), *warnings])
-        self.record |= {"failed_phase": stopped.title, "failed_hosts": list(stopped.failures), "stopped": stopped.recorded(state)}
+        self.record |= {
+            "failed_phase": stopped.title,
+            "failed_hosts": list(stopped.failures),
+            "stopped": stopped.recorded(state),
+        }
         return stopped.shown(state)
 
     def _entered_switch(self) -> bool:
@@ -250,7 +306,10 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         return any(phase.number == SWITCH for phase in self.phases)
 
     def _roll_back(self, everything: bool) -> tuple[str, list[str]]:
-        """Run the undo steps, or only those marked `always`. Returns instructions if that is incomplete, and the steps' warnings."""
+        """Run the undo steps, or only those marked `always`.
+
+        Returns instructions if that is incomplete, and the steps' warnings.
+        """
         undo = [one for one in self.undo if everything or one.always]
         if not undo or not self.record_file:
             return "", []
@@ -276,19 +335,28 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         drill_evidence.write_reports(self.record_file.parent, self.console.warning)
         upload = functools.partial(self._upload_metrics, self.metrics["hosts"])
         with self._sharing():
-            drill_evidence.publish_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self.console.warning)
+            drill_evidence.publish_metrics(
+                self.record_file.parents[1], self.metrics["hosts"], upload, self.console.warning
+            )
 
     @contextlib.contextmanager
     def _sharing(self) -> Iterator[None]:
-        """Exchange records with the monitors while the block runs. A monitor that misses this record gets it with the next run."""
+        """Exchange records with the monitors while the block runs.
+
+        A monitor that misses this record gets it with the next run.
+        """
         assert self.record_file
         hosts = self.shared.get("hosts", [])
         given = {"local": str(self.record_file.parents[1]), "directory": self.shared.get("directory", "")}
         down = self.down.union(self.unreachable)
-        wait = self._start_module([host for host in hosts if host not in down], self.metrics["become"], "share_records", given)
+        wait = self._start_module(
+            [host for host in hosts if host not in down], self.metrics["become"], "share_records", given
+        )
         yield
         if left := list(wait()) + [host for host in hosts if host in down]:
-            self.console.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
+            self.console.warning(
+                f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it."
+            )
 
     def _upload_metrics(self, hosts: list[str], text: str) -> list[str]:
         given = {"directory": self.metrics["directory"], "text": text}
@@ -352,7 +420,13 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             self.console.phase(report | {"result": result or report["result"]})
 
     def _task_ended(self, skipped: bool, acted: bool = False) -> None:
-        if self.phase and self.task and acted and not (self.task.is_overhead or self.task.lock) and not context.CLIARGS.get("check"):
+        if (
+            self.phase
+            and self.task
+            and acted
+            and not (self.task.is_overhead or self.task.lock)
+            and not context.CLIARGS.get("check")
+        ):
             self.phase.acted = True
         if self.task:
             self.task.last = time.monotonic()
@@ -380,7 +454,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if os.getpid() != self.run["pid"]:
             return
         try:
-            with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the rest, except for a drill's rollback
+            # a second Ctrl-C skips the rest, except for a drill's rollback
+            with contextlib.suppress(KeyboardInterrupt):
                 if not self.done:
                     self._interrupted()
         finally:
@@ -414,14 +489,22 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         with contextlib.suppress(KeyboardInterrupt):
             if drill:
                 self._publish_drill()
-        again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill and not rolls_back else ".")
-        self.console.summary(self._result(), [("Cause", cause), *([] if incomplete else [("Next", again + stop.same_command())])])
+        again = "Run the same command again" + (
+            ", without -e drill=true if no region is serving." if drill and not rolls_back else "."
+        )
+        self.console.summary(
+            self._result(), [("Cause", cause), *([] if incomplete else [("Next", again + stop.same_command())])]
+        )
 
     def _changed_nothing(self) -> bool:
         """A task reports a change only when it ends, so being in a phase that makes changes counts as one."""
         if not self.record_file:
             return True
-        if self.phase is None or self.phase.number in (PREPARE, SWITCH, RELEASE) or not all(one.always for one in self.undo):
+        if (
+            self.phase is None
+            or self.phase.number in (PREPARE, SWITCH, RELEASE)
+            or not all(one.always for one in self.undo)
+        ):
             return False
         return not any(phase.acted for phase in self.phases if phase.number >= PREPARE)
 
@@ -436,4 +519,6 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         if left := list(self.locks.held):
             self.record["facts"]["lock_left_on"] = left
             self._write()
-            self.console.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")
+            self.console.warning(
+                f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over."
+            )

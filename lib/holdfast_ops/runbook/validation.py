@@ -17,9 +17,12 @@ VERSION = re.compile(r"([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?")
 class Validation:
     def __init__(self, arguments: Mapping[str, Argument], variables: Mapping[str, Any], groups: Groups) -> None:
         self.arguments, self.groups = arguments, groups
-        sources = {name: "face" if name == "mode" else name for name in arguments}  # runbooks and roles read -e mode as `face`
+        # runbooks and roles read -e mode as `face`
+        sources = {name: "face" if name == "mode" else name for name in arguments}
         #: The defined arguments as text. An empty one counts as omitted, unless it is declared `nonempty`.
-        self.values = {name: _text(arguments[name], variables[source]) for name, source in sources.items() if source in variables}
+        self.values = {
+            name: _text(arguments[name], variables[source]) for name, source in sources.items() if source in variables
+        }
 
     def error(self, argument: Argument) -> str:
         """What is wrong with the argument and how to give it, or an empty string."""
@@ -35,9 +38,17 @@ class Validation:
         if not value:
             return f"{name} is empty. {self._advice(argument)}" if value == "" and argument.nonempty else ""
         if value not in argument.choices and not self._has_type(argument, value):
-            cause = f"-e {name}={argument_forms.timestamp_error(value)}" if argument.type == "timestamp" else f"{name} is {value!r}."
+            cause = (
+                f"-e {name}={argument_forms.timestamp_error(value)}"
+                if argument.type == "timestamp"
+                else f"{name} is {value!r}."
+            )
             return f"{cause} {self._advice(argument)}"
-        unmet = [needed if "=" in needed else self.arguments[needed].usage() for needed in argument.requires if not self._holds(needed)]
+        unmet = [
+            needed if "=" in needed else self.arguments[needed].usage()
+            for needed in argument.requires
+            if not self._holds(needed)
+        ]
         return f"{name} also needs {', and '.join(map(_options, unmet))}." if unmet else ""
 
     def _holds(self, condition: str) -> bool:
@@ -72,7 +83,10 @@ class Validation:
         return []
 
     def _advice(self, *alternatives: Argument) -> str:
-        return f"Give {', or '.join(f'{_options(one.usage(self._in_inventory(one)))} ({one.help})' for one in alternatives)}."
+        return (
+            "Give "
+            f"{', or '.join(f'{_options(one.usage(self._in_inventory(one)))} ({one.help})' for one in alternatives)}."
+        )
 
 
 def _options(usage: str) -> str:

@@ -1,4 +1,7 @@
-"""A vault file: encrypted as a whole, plain, or plain with `!vault` values. It is written with the password and ID that opened it."""
+"""A vault file: encrypted as a whole, plain, or plain with `!vault` values.
+
+It is written with the password and ID that opened it.
+"""
 
 import json
 from collections.abc import Collection, Iterator, Sequence
@@ -16,7 +19,8 @@ STRING, NULL = "tag:yaml.org,2002:str", "tag:yaml.org,2002:null"
 class Vault:
     """A decrypted vault file.
 
-    A missing file counts as an empty vault. If `data` is given, it is read instead of the file, for example to open an earlier version.
+    A missing file counts as an empty vault. If `data` is given, it is read instead of the file, for example to open an
+    earlier version.
     """
 
     def __init__(self, path: Path, keys: Sequence[Key], data: bytes | None = None) -> None:
@@ -36,7 +40,10 @@ class Vault:
             return self._key
         used = [self._decrypt(node)[1] for node in _encrypted_values(self._parse(self.text))]
         if len({key.password for key in used}) > 1:
-            raise Problem(f"the values in {self.path} use different vault passwords", "encrypt them all with this inventory's password")
+            raise Problem(
+                f"the values in {self.path} use different vault passwords",
+                "encrypt them all with this inventory's password",
+            )
         return used[0] if used else for_new_vault(self._keys)
 
     def names(self) -> set[str]:
@@ -54,7 +61,11 @@ class Vault:
                 text = text[:start] + new + ("\n" if text[start:end].endswith("\n") else "") + text[end:]
             # Reformat the YAML if appending lines would make it invalid.
             if root.flow_style or root.start_mark.column or text.rstrip().endswith("\n..."):
-                values = {name: value for name, value in yaml.safe_load(text).items() if name not in secrets or value is not None}
+                values = {
+                    name: value
+                    for name, value in yaml.safe_load(text).items()
+                    if name not in secrets or value is not None
+                }
                 text = yaml.safe_dump(values, sort_keys=False)
         return text if text.endswith("\n") or not text else text + "\n"
 
@@ -66,9 +77,13 @@ class Vault:
             raise Problem(f"another program changed {self.path} after it was read", "run the command again")
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(self.path, data, self.path.stat().st_mode & 0o777 if self.encrypted or keep_plain else 0o600)
+            write_atomically(
+                self.path, data, self.path.stat().st_mode & 0o777 if self.encrypted or keep_plain else 0o600
+            )
         except OSError as error:
-            raise Problem(f"cannot write {self.path}: {error.strerror}", "fix that, then run the command again") from None
+            raise Problem(
+                f"cannot write {self.path}: {error.strerror}", "fix that, then run the command again"
+            ) from None
         self.text, self.encrypted, self._stored, self._key = text, bool(key), data, key
 
     def _read(self) -> bytes:
@@ -85,11 +100,16 @@ class Vault:
         except yaml.YAMLError as error:  # PyYAML's message would quote the line, which may contain a secret
             mark = getattr(error, "problem_mark", None)
             where = f" on line {mark.line + 1}" if mark else ""
-            raise Problem(f"{self.path} has invalid YAML{where}", "correct it, with ansible-vault edit if it is encrypted") from None
+            raise Problem(
+                f"{self.path} has invalid YAML{where}", "correct it, with ansible-vault edit if it is encrypted"
+            ) from None
         if root is None or root.tag == NULL:
             return None
         if not isinstance(root, yaml.MappingNode):
-            raise Problem(f"{self.path} is not a mapping of variables", "write each as `name: value`, with a space after the colon")
+            raise Problem(
+                f"{self.path} is not a mapping of variables",
+                "write each as `name: value`, with a space after the colon",
+            )
         return root
 
     def _decrypt(self, node: yaml.Node) -> tuple[bytes, Key]:
@@ -98,7 +118,11 @@ class Vault:
     def _replacements(self, root: yaml.MappingNode, secrets: Collection[str]) -> Iterator[tuple[int, int, str]]:
         """Yield the edits for `normalized`, as (start, end, replacement)."""
         for node in _encrypted_values(root):
-            yield node.start_mark.index, node.end_mark.index, json.dumps(self._decrypt(node)[0].decode(errors="surrogateescape"))
+            yield (
+                node.start_mark.index,
+                node.end_mark.index,
+                json.dumps(self._decrypt(node)[0].decode(errors="surrogateescape")),
+            )
         for name, value in root.value:
             if name.value not in secrets or not isinstance(value, yaml.ScalarNode) or value.tag in ("!vault", STRING):
                 continue
@@ -108,7 +132,10 @@ class Vault:
                 yield value.start_mark.index, value.end_mark.index, json.dumps(value.value)
             else:
                 setting = f"{self.path} sets {name.value} on line {name.start_mark.line + 1}"
-                raise Problem(f"{setting} to a value that YAML would change by parsing it as a number, date or boolean", "put it in quotes")
+                raise Problem(
+                    f"{setting} to a value that YAML would change by parsing it as a number, date or boolean",
+                    "put it in quotes",
+                )
 
 
 def _encrypted_values(node: yaml.Node | None) -> Iterator[yaml.Node]:

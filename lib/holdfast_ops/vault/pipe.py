@@ -28,7 +28,10 @@ def run(verb: Literal["encrypt", "decrypt"], data: bytes, password: bytes) -> by
     if done.returncode == REJECTED:
         raise Rejected(error, "check the vault password")
     if done.returncode != 0:
-        raise Problem(f"cannot {verb}: {command[0]} exited with {done.returncode}: {error}", "fix that, then run the command again")
+        raise Problem(
+            f"cannot {verb}: {command[0]} exited with {done.returncode}: {error}",
+            "fix that, then run the command again",
+        )
     return done.stdout
 
 

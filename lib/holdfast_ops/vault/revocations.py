@@ -1,7 +1,8 @@
 """Finds revoked tokens that are back in the inventory.
 
-Git cannot merge an encrypted file, so a resolved conflict or a revert can restore a token with no visible diff. A list of revocations in
-the inventory would be reverted with it. The evidence is therefore the vault's Git history, and the hosts' records of removed tokens.
+Git cannot merge an encrypted file, so a resolved conflict or a revert can restore a token with no visible diff. A list
+of revocations in the inventory would be reverted with it. The evidence is therefore the vault's Git history, and the
+hosts' records of removed tokens.
 """
 
 import shlex
@@ -33,7 +34,10 @@ def from_history(vault: Path, variable: str, keys: Sequence[Key]) -> dict[str, s
         return {}
     wanted = "".join({f"{blob}\n" for _, blobs in changes for blob in blobs if blob.strip("0")})
     versions = (git(vault.parent, "cat-file", "--batch=\x01%(objectname)", stdin=wanted) or "").split("\x01")[1:]
-    tokens = {blob: _fingerprints(vault, variable, keys, text) for blob, _, text in (version.partition("\n") for version in versions)}
+    tokens = {
+        blob: _fingerprints(vault, variable, keys, text)
+        for blob, _, text in (version.partition("\n") for version in versions)
+    }
     revoked: dict[str, str] = {}
     for commit, (*parents, result) in changes:
         if remaining := tokens.get(result):
@@ -46,18 +50,24 @@ def from_history(vault: Path, variable: str, keys: Sequence[Key]) -> dict[str, s
 def check(entries: Iterable[Entry], revoked: Mapping[str, str], reinstated: Collection[str], inventory: str) -> None:
     """Raise a Problem if `entries` contains a revoked token that was not reinstated.
 
-    `revoked` maps fingerprints to what removed them, such as a commit. `reinstated` has the NAME:FINGERPRINT labels of tokens that were
-    brought back on purpose.
+    `revoked` maps fingerprints to what removed them, such as a commit. `reinstated` has the NAME:FINGERPRINT labels of
+    tokens that were brought back on purpose.
     """
-    allowed = {label.rpartition(":")[2] for label in reinstated}  # compare only fingerprints, because a rotation renames tokens
+    # compare only fingerprints, because a rotation renames tokens
+    allowed = {label.rpartition(":")[2] for label in reinstated}
     names = {str(entry.get("sha256"))[:DIGITS]: str(entry.get("name")) for entry in entries}
     if returned := {digest: name for digest, name in names.items() if digest in revoked and digest not in allowed}:
         listed = ", ".join(f"{name} (removed by {revoked[digest]})" for digest, name in returned.items())
-        revoke = " && ".join(shlex.join([paths.DEPLOY, "token", "revoke", name, "-i", inventory]) for name in returned.values())
+        revoke = " && ".join(
+            shlex.join([paths.DEPLOY, "token", "revoke", name, "-i", inventory]) for name in returned.values()
+        )
         labels = [*reinstated, *(f"{name}:{digest}" for digest, name in returned.items())]
         raise Problem(
             f"revoked tokens are back in the inventory, as happens after a merge or a revert: {listed}",
-            f"restore the newer vault, or run `{revoke}`. To keep them, set `reinstated_tokens: {labels}` in the inventory",
+            (
+                f"restore the newer vault, or run `{revoke}`. To keep them, set `reinstated_tokens: "
+                f"{labels}` in the inventory"
+            ),
         )
 
 
@@ -71,7 +81,9 @@ def _changes(vault: Path) -> list[tuple[str, list[str]]]:
     options = ["--full-history", "--simplify-merges", f"--max-count={MAX_COMMITS}", "--stdin", "HEAD"]
     commits = git(directory, "rev-list", *options, "--", vault.name, stdin=earlier + merging) or ""
     changes, commit = [], ""
-    for line in (git(directory, "diff-tree", "--stdin", "-r", "-c", "--raw", "--", vault.name, stdin=commits) or "").splitlines():
+    for line in (
+        git(directory, "diff-tree", "--stdin", "-r", "-c", "--raw", "--", vault.name, stdin=commits) or ""
+    ).splitlines():
         if line.startswith(":"):  # the modes, as many blob IDs, the status, a tab and the path
             fields = line.partition("\t")[0].split()[:-1]
             changes.append((commit, fields[len(fields) // 2 :]))

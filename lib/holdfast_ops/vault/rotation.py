@@ -66,10 +66,19 @@ def steps(rotation: Rotation, wanted: str) -> tuple[list[str], str]:
     at = STAGES.index(stage) if stage else -1
     first, last = at + (1 if reached or not stage else 0), STAGES.index(wanted)
     if wanted == "drop" and first < last:
-        return [], "There is nothing to drop: the new values are not in use on all hosts yet. Run with -e stage=use first."
+        return (
+            [],
+            "There is nothing to drop: the new values are not in use on all hosts yet. Run with -e stage=use first.",
+        )
     if first > last:
         following = STAGES[min(first, 2)]
-        return [], f"Stage {wanted} is already complete: this rotation has reached {stage}. Continue with -e stage={following}."
+        return (
+            [],
+            (
+                f"Stage {wanted} is already complete: this rotation has reached {stage}. "
+                f"Continue with -e stage={following}."
+            ),
+        )
     return STAGES[first : last + 1], ""
 
 
@@ -104,7 +113,11 @@ def accept(stored: Store, kinds: list[str], tokens_directory: Path) -> Store:
 def use(stored: Store) -> Store:
     """The stage `use`: hosts use the new values, and still accept the old ones."""
     rotation: Rotation = stored[ROTATION]
-    after: Store = stored | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
+    after: Store = (
+        stored
+        | rotation["new"]
+        | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
+    )
     if (client := drill_client(stored)) in rotation["tokens"]:
         after[DRILL_TOKEN] = rotation["tokens"][client]
     return after | {ROTATION: rotation | Rotation(stage="use", reached=False)}
@@ -122,7 +135,9 @@ def drop(stored: Store) -> Store:
 def drill_client(stored: Store) -> str:
     """The name of the client whose token the runbooks use; empty if the store does not hold that token."""
     digest = token_hash(stored[DRILL_TOKEN]) if DRILL_TOKEN in stored else None
-    return next((str(entry["name"]).removesuffix(OLD) for entry in stored.get(TOKENS, []) if entry["sha256"] == digest), "")
+    return next(
+        (str(entry["name"]).removesuffix(OLD) for entry in stored.get(TOKENS, []) if entry["sha256"] == digest), ""
+    )
 
 
 def write(path: Path, text: str) -> None:
@@ -148,7 +163,10 @@ class VaultStore:
 
 
 class Directory:
-    """Stores one file per secret, with lists as JSON. During a rotation, a journal is written first and overrides the files."""
+    """Stores one file per secret, with lists as JSON.
+
+    During a rotation, a journal is written first and overrides the files.
+    """
 
     def __init__(self, path: Path, names: dict[str, str]) -> None:
         self.path, self.names, self.journal = path, names, path / "rotation.json"
@@ -164,12 +182,16 @@ class Directory:
         if ROTATION in stored:
             write(self.journal, json.dumps(stored))
         for variable, name in self.names.items():
-            write(self.path / name, json.dumps(stored[variable], indent=1) if name.endswith(".json") else stored[variable])
+            write(
+                self.path / name, json.dumps(stored[variable], indent=1) if name.endswith(".json") else stored[variable]
+            )
         if ROTATION not in stored:
             self.journal.unlink(missing_ok=True)
 
 
-def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> StoreResult:
+def act(
+    store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool
+) -> StoreResult:
     stored = store.read()
     before = stored
     rotation: Rotation = stored.get(ROTATION, {})
@@ -177,10 +199,15 @@ def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str]
     if state == "read":
         result["steps"], result["wrong"] = steps(rotation, wanted)
         if not result["wrong"] and rotation and kinds and sorted(kinds) != sorted(rotation["kinds"]):
-            result["wrong"] = f"A rotation of {', '.join(rotation['kinds'])} is in progress. Finish it first, without -e only."
+            result["wrong"] = (
+                f"A rotation of {', '.join(rotation['kinds'])} is in progress. Finish it first, without -e only."
+            )
         by_hand = [f"{name}_previous" for name in OVERLAPPING if stored.get(f"{name}_previous") and not rotation]
         if by_hand:
-            result["wrong"] = f"A manual rotation is in progress: {', '.join(by_hand)} is set. Finish it or clear that value, then rerun."
+            result["wrong"] = (
+                f"A manual rotation is in progress: {', '.join(by_hand)} is set. "
+                "Finish it or clear that value, then rerun."
+            )
     elif state == "accept":
         stored = stored if rotation else accept(stored, kinds or [*KINDS, "tokens"], tokens_directory)
     elif state == "use":
@@ -197,7 +224,8 @@ def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str]
     if stored != before and not checking:
         store.write(stored)
     rotation = stored.get(ROTATION, {})
-    accepted = {entry["sha256"] for entry in stored.get(TOKENS) or []}  # a token may have been revoked during the rotation
+    # a token may have been revoked during the rotation
+    accepted = {entry["sha256"] for entry in stored.get(TOKENS) or []}
     return result | {
         "changed": stored != before,
         "stage": rotation.get("stage", ""),

@@ -15,11 +15,21 @@ from tests.support import ROOT
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.colleague import Colleague
 from tests.support.lab.measured import hosts_first
-from tests.support.lab.regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, west
+from tests.support.lab.regions import (
+    REGION,
+    health,
+    measured_drill,
+    region_status,
+    runbook,
+    start_hosts,
+    switch_to,
+    west,
+)
 from tests.support.programs import succeeded
 from tests.support.waiting import wait_on_lab
 
-#: Drill options with a low request rate. All hosts may share two cores, so at higher rates the drill would measure CPU saturation.
+#: Drill options with a low request rate. All hosts may share two cores, so at higher rates the drill would measure CPU
+#: saturation.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 EAST = (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3"))
 
@@ -41,14 +51,24 @@ def failed_over(lab, colleague):
     wait_until_ready(lab)
     edges = {edge["zone"]: edge for edge in lab.edges}
     lab.client().post(f"{edges['a']['cp']}/write/before", data="the fault", timeout=5).raise_for_status()
-    return measured_drill(lambda: colleague.runbook("dr_failover", to="west", fault="power", **CLIENT), lambda: switch_to(lab, "east"))
+    return measured_drill(
+        lambda: colleague.runbook("dr_failover", to="west", fault="power", **CLIENT), lambda: switch_to(lab, "east")
+    )
 
 
 def test_west_takes_over_from_a_region_without_power(lab, failed_over):
     _, record = failed_over
     print({phase["title"]: (phase["seconds"], phase["ansible_seconds"]) for phase in record["phases"]})
     assert record["drill"] is True and record["fault"]["kind"] == "power"
-    assert [phase["title"] for phase in record["phases"]] == ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Close"]
+    assert [phase["title"] for phase in record["phases"]] == [
+        "Open",
+        "Preflight",
+        "Confirm",
+        "Prepare",
+        "Switch",
+        "Verify",
+        "Close",
+    ]
     assert 0 < record["rto_seconds"] < 120, "the client must see the outage begin and end"
     assert record["loss_window_seconds"] < 5
     assert record["measurement"]["lock_and_counter"]["grants"] > 0
@@ -80,7 +100,11 @@ def test_every_monitor_shows_the_drill(lab, colleague, failed_over):
 
 
 def test_promoted_nodes_become_members_without_intervention(lab, failed_over):
-    wait_on_lab("all nodes are members", lambda: {n["state"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"member"}, 60)
+    wait_on_lab(
+        "all nodes are members",
+        lambda: {n["state"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"member"},
+        60,
+    )
 
 
 def test_old_region_is_fenced_when_its_power_returns(lab, failed_over):
@@ -110,7 +134,9 @@ def test_deploy_keeps_west_primary_and_removes_a_surplus_app_instance(lab, faile
         return sorted(host.check_output("docker ps --all --format '{{.Names}}={{.ID}}'").split())
 
     before = containers()
-    third = "{services: {app_cp_3: {extends: {file: /opt/holdfast/app.yaml, service: app_cp_2}, container_name: app_cp_3}}}"
+    third = (
+        "{services: {app_cp_3: {extends: {file: /opt/holdfast/app.yaml, service: app_cp_2}, container_name: app_cp_3}}}"
+    )
     host.check_output("echo %s | docker compose --project-name holdfast --file - up --detach", third)
     assert len(containers()) == len(before) + 1
     for playbook in ("zones", "names"):
@@ -122,7 +148,9 @@ def test_deploy_keeps_west_primary_and_removes_a_surplus_app_instance(lab, faile
 
 def test_failback_to_east_loses_no_write(lab, colleague, failed_over):
     lab.client().post(f"{west(lab, 'cp')}/write/meanwhile", data="in west", timeout=5).raise_for_status()
-    _, record = measured_drill(lambda: colleague.runbook("dr_failback", to="east", replay="none", **CLIENT), lambda: switch_to(lab, "west"))
+    _, record = measured_drill(
+        lambda: colleague.runbook("dr_failback", to="east", replay="none", **CLIENT), lambda: switch_to(lab, "west")
+    )
     assert record["lost_acked_total"] == 0 and record["rto_seconds"] < 60
     both = record["measurement"]["lock_and_counter"]
     assert both["increments"] > 0 and both["increments_lost"] == both["granted_twice"] == 0, both
@@ -130,9 +158,11 @@ def test_failback_to_east_loses_no_write(lab, colleague, failed_over):
     for key, value in (("before", "the fault"), ("meanwhile", "in west")):
         assert lab.client("read").get(f"{lab.edges[-1]['cp']}/read/{key}", timeout=5).json()["value"] == value
     assert {n["role"] for n in region_status(lab, "lab-a1")["peers"].values()} == {"replica"}
-    # The nodes should resync partially. Allow one full resync, which happens if Redis's 10 s replication ping lands during the switch.
+    # The nodes should resync partially. Allow one full resync, which happens if Redis's 10 s replication ping lands
+    # during the switch.
     full_resyncs = [
-        lab.host(h).check_output(f"docker exec {n} redis-cli --raw info stats | grep -c ^sync_full:0; true") == "0" for h, n in EAST
+        lab.host(h).check_output(f"docker exec {n} redis-cli --raw info stats | grep -c ^sync_full:0; true") == "0"
+        for h, n in EAST
     ]
     assert full_resyncs.count(True) <= 1, full_resyncs
 
@@ -158,13 +188,21 @@ def test_invalid_failover_is_refused_before_any_change(lab, variables, message):
 
 @pytest.mark.long
 def test_check_mode_changes_nothing(lab):
-    succeeded(play("runbooks/dr_failover.yml", "--check", variables={"to": "west", "reason": "a test of the lab", "confirm": "west"}))
+    succeeded(
+        play(
+            "runbooks/dr_failover.yml",
+            "--check",
+            variables={"to": "west", "reason": "a test of the lab", "confirm": "west"},
+        )
+    )
     assert {health(lab, edge["cp"]) for edge in lab.edges} == {"ready"}
 
 
 @pytest.fixture(scope="module")
 def probe(lab, tmp_path_factory):
-    """Provide the probe's log file, a function that runs `holdfast probe`, and a function that counts lost CP writes."""
+    """Provide the probe's log file, a function that runs `holdfast probe`, and a function that counts lost CP
+    writes.
+    """
     file = tmp_path_factory.mktemp("probe") / "probe.jsonl"
     env = {"PYTHONPATH": str(ROOT / "app/src"), "PATH": "/usr/bin:/bin"}
     access = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"]]
@@ -183,7 +221,9 @@ def probe(lab, tmp_path_factory):
 
 @pytest.mark.long
 def test_probe_detects_the_writes_lost_by_an_unfenced_promotion(lab, probe):
-    """Negative control: east is not fenced, so it acknowledges writes for the few seconds until it learns of the promotion."""
+    """Negative control: east is not fenced, so it acknowledges writes for the few seconds until it learns of the
+    promotion.
+    """
     wait_until_ready(lab)
     file, command, lost = probe
     targets = [f"--target={edge['zone']}/cp={edge['cp']}" for edge in lab.edges]
@@ -204,7 +244,10 @@ def test_probe_detects_the_writes_lost_by_an_unfenced_promotion(lab, probe):
 
 @pytest.mark.long
 def test_failback_replays_unreplicated_writes(lab, probe):
-    """The first failback stops, because some writes never reached west. A second one with replay=safe recovers them all."""
+    """The first failback stops, because some writes never reached west.
+
+    A second one with replay=safe recovers them all.
+    """
     _file, _command, lost = probe
     done, _ = runbook("dr_failback", to="east", confirm="east")
     assert done.returncode != 0 and "replay=safe" in done.stdout, done.stdout[-3000:]

@@ -49,7 +49,11 @@ def reachable_from(lab, source: str | None) -> set[tuple[str, int]]:
 
 def test_each_source_reaches_exactly_the_allowed_ports(lab):
     for source in [None, *lab.hosts]:
-        wanted = {(name, port) for name, port in itertools.product(lab.hosts, PORTS) if name != source and may_reach(source, name, port)}
+        wanted = {
+            (name, port)
+            for name, port in itertools.product(lab.hosts, PORTS)
+            if name != source and may_reach(source, name, port)
+        }
         assert reachable_from(lab, source) == wanted, f"from {source or 'the control machine'}"
 
 
@@ -85,7 +89,17 @@ def change_the_rules_under_load(lab) -> list[str]:
     more = [{"name": "more", "ports": [8999], "from": ["192.0.2.0/24"]}]
     try:
         # With hosts, clients and the control machine on two cores, an SSH connection can take over ten seconds.
-        succeeded(play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_extra_openings": more}, ANSIBLE_TIMEOUT="60"))
+        succeeded(
+            play(
+                HOSTS,
+                "--tags",
+                "firewall",
+                "--limit",
+                "zones",
+                variables={"firewall_extra_openings": more},
+                ANSIBLE_TIMEOUT="60",
+            )
+        )
         assert all("8999" in table(lab, name) for name in lab.serving)
     finally:
         back = play(HOSTS, "--tags", "firewall", "--limit", "zones", ANSIBLE_TIMEOUT="60")
@@ -100,7 +114,10 @@ def change_the_rules_under_load(lab) -> list[str]:
 
 @pytest.mark.long
 def test_new_rules_are_kept_when_connecting_through_a_jump_host(lab):
-    """The new rules allow SSH only from the jump host. The role must not mistake that for a lockout and roll them back."""
+    """The new rules allow SSH only from the jump host.
+
+    The role must not mistake that for a lockout and roll them back.
+    """
     name, jump, data = "lab-dr1", lab.hosts["lab-ops1"]["address"], lab.data["ssh"]
     here = f"{lab.hosts[name]['address'].rpartition('.')[0]}.1"
     given = f"-o UserKnownHostsFile={data['known_hosts_file']} -o IdentitiesOnly=yes"
@@ -111,6 +128,8 @@ def test_new_rules_are_kept_when_connecting_through_a_jump_host(lab):
         succeeded(play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind))
         assert not connects(lab.hosts[name]["address"], 22), "precondition: direct SSH to the host must be blocked"
     finally:
-        both = play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind | {"firewall_admin_networks": [here, jump]})
+        both = play(
+            HOSTS, "--tags", "firewall", "--limit", name, variables=behind | {"firewall_admin_networks": [here, jump]}
+        )
         back = play(HOSTS, "--tags", "firewall", "--limit", name)
     assert both.returncode == back.returncode == 0, both.stdout[-3000:] + back.stdout[-3000:]

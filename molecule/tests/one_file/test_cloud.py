@@ -1,7 +1,9 @@
-"""Two regions in private networks that overlap and meet only at public addresses, deployed and operated from outside. See cloud.py.
+"""Two regions in private networks that overlap and meet only at public addresses, deployed and operated from outside.
 
-Each test continues from the one before, so run them with -x. With CLOUD_DIRECTORY set, the hosts and the inventory are kept, and a later
-run with the same directory uses them again: select the tests to repeat with -k.
+See cloud.py.
+
+Each test continues from the one before, so run them with -x. With CLOUD_DIRECTORY set, the hosts and the inventory are
+kept, and a later run with the same directory uses them again: select the tests to repeat with -k.
 """
 
 import json
@@ -50,7 +52,8 @@ frontend state
     http-request return status 200 content-type text/plain lf-string %[nbsrv(cp)]
 """
 WITHOUT_TOKEN = (
-    "import requests, sys; s = requests.Session(); s.trust_env = False; print(s.get(sys.argv[1], verify=sys.argv[2]).status_code)"
+    "import requests, sys; s = requests.Session(); s.trust_env = False; "
+    "print(s.get(sys.argv[1], verify=sys.argv[2]).status_code)"
 )
 
 
@@ -86,9 +89,19 @@ class Operator(Deployer):
 
     def runs(self, runbook: str, *variables: str) -> tuple[str, dict]:
         """Run a runbook that must pass, and return its output and record."""
-        command = [self.deploy, "run", runbook, "-i", "mine", "-e", " ".join(["reason='a test of the lab'", *variables])]
+        command = [
+            self.deploy,
+            "run",
+            runbook,
+            "-i",
+            "mine",
+            "-e",
+            " ".join(["reason='a test of the lab'", *variables]),
+        ]
         with hosts_first():
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.process_options)
+            done = subprocess.run(
+                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.process_options
+            )
         print(done.stdout, done.stderr)
         record = json.loads(max(self.state_directory.glob(f"evidence/*-{runbook}/record.json")).read_text())
         assert done.returncode == 0, record.get("reasons")
@@ -115,7 +128,9 @@ def user(tmp_path_factory):
 def test_the_networks_are_private_and_do_not_hairpin(user):
     cloud = user.cloud
     public, private = cloud.public["lab-b1"], cloud.private["lab-b1"]
-    reached = {source: [cloud.reaches(source, to, 22) for to in (public, private)] for source in ("", "lab-dr1", "lab-a1")}
+    reached = {
+        source: [cloud.reaches(source, to, 22) for to in (public, private)] for source in ("", "lab-dr1", "lab-a1")
+    }
     assert reached == {"": [True, False], "lab-dr1": [True, False], "lab-a1": [False, True]}
     assert user.host("lab-b1").run("getent hosts lab-ops1").rc == 0, "Docker's DNS resolver must still work behind NAT"
 
@@ -123,13 +138,22 @@ def test_the_networks_are_private_and_do_not_hairpin(user):
 def test_init_accepts_hosts_behind_nat(user):
     cloud = user.cloud
     shutil.rmtree(user.file.parent, ignore_errors=True)
-    given = [f"--host={name},{cloud.private[name]},{place},public={cloud.public[name]}" for name, place in PLACES.items()]
-    given += ["--between-regions=public", "--user=root", f"--key={paths.SSH_KEY}", f"--admins={user.address},{cloud.gateway}"]
+    given = [
+        f"--host={name},{cloud.private[name]},{place},public={cloud.public[name]}" for name, place in PLACES.items()
+    ]
+    given += [
+        "--between-regions=public",
+        "--user=root",
+        f"--key={paths.SSH_KEY}",
+        f"--admins={user.address},{cloud.gateway}",
+    ]
     user.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
     user.set_container_variables()
     user.set_variables("ports", edge_cp_port=PORTS["cp"], edge_ap_port=PORTS["ap"])
     balancer = {"load_balancer_names": [cloud.public[BALANCER]], "load_balancer_networks": [cloud.subnet]}
-    user.set_variables("network", drills_allowed=True, app_rate_limits="100 per hour", app_audit_pseudonymise=False, **balancer)
+    user.set_variables(
+        "network", drills_allowed=True, app_rate_limits="100 per hour", app_audit_pseudonymise=False, **balancer
+    )
 
 
 def test_bad_addresses_and_a_closed_port_are_refused_before_any_change(user):
@@ -169,7 +193,9 @@ def test_verify_and_health_pass_and_site_is_idempotent(user):
 
 
 def test_both_name_servers_see_every_edge_of_the_active_region(user):
-    """Reads the health state files, because a DNS answer proves nothing: gdnsd also returns every edge when all of them are down."""
+    """Reads the health state files, because a DNS answer proves nothing: gdnsd also returns every edge when all of them
+    are down.
+    """
     expected = {f"{user.cloud.public[name]} => {'UP' if name in EAST else 'DOWN'}" for name in PLACES}
     for name in user.watchers:
         assert set(user.host(name).check_output("cat /run/holdfast-dns/cp").splitlines()) == expected, name
@@ -181,7 +207,9 @@ def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path)
     (tmp_path / "haproxy.cfg").write_text(
         HAPROXY.format(address=cloud.public[BALANCER], port=PORTS["cp"], ca=user.ca_file, servers=servers)
     )
-    balancer = subprocess.Popen([*cloud.enter(BALANCER), ROOT / ".venv/bin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"])
+    balancer = subprocess.Popen(
+        [*cloud.enter(BALANCER), ROOT / ".venv/bin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"]
+    )
 
     def all_up() -> bool:
         with suppress(OSError):
@@ -189,8 +217,12 @@ def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path)
         return False
 
     def audited() -> list[dict]:
-        found = [user.host(name).run("grep -h through-the-balancer /var/log/holdfast/audit.jsonl").stdout for name in EAST]
-        return [line for line in map(json.loads, "".join(found).splitlines()) if line.get("key") == "through-the-balancer"]
+        found = [
+            user.host(name).run("grep -h through-the-balancer /var/log/holdfast/audit.jsonl").stdout for name in EAST
+        ]
+        return [
+            line for line in map(json.loads, "".join(found).splitlines()) if line.get("key") == "through-the-balancer"
+        ]
 
     try:
         wait_on_lab("the load balancer listens", all_up, 30)
@@ -232,11 +264,16 @@ def jump_hosts(user):
     """Route SSH through jump hosts, and block the control machine's direct access to the hosts."""
     cloud, config = user.cloud, user.place / "ssh_config"
     blocks = [
-        f"Host {name}\n  HostName {cloud.private[name]}\n  HostKeyAlias {name}\n  ProxyJump admin@{cloud.public[router]}\n"
+        (
+            f"Host {name}\n  HostName {cloud.private[name]}\n  HostKeyAlias {name}\n"
+            f"  ProxyJump admin@{cloud.public[router]}\n"
+        )
         for router, members in NETWORKS.items()
         for name in members
     ]
-    config.write_text("".join(blocks) + f"Host *\n  IdentityFile {paths.SSH_KEY}\n  UserKnownHostsFile {paths.KNOWN_HOSTS}\n")
+    config.write_text(
+        "".join(blocks) + f"Host *\n  IdentityFile {paths.SSH_KEY}\n  UserKnownHostsFile {paths.KNOWN_HOSTS}\n"
+    )
     user.opens_ports(f"ip saddr {user.address} drop")
     with user.overrides({name: {"ansible_host": name, "ansible_ssh_common_args": f"-F {config}"} for name in PLACES}):
         yield
@@ -245,7 +282,9 @@ def jump_hosts(user):
 
 def test_behind_jump_hosts_playbooks_work_or_say_what_they_cannot_verify(user, jump_hosts):
     output = user.run_cli("site", "-i", "mine")
-    assert output.index("cannot verify") < output.index("Run playbooks/site.yml") and "skipped: no route" in output, output
+    assert output.index("cannot verify") < output.index("Run playbooks/site.yml") and "skipped: no route" in output, (
+        output
+    )
     user.run_cli("health", "-i", "mine")
     output = user.run_cli("verify", "-i", "mine", fails=True)
     assert " 1 failed" in output and f"cannot reach {user.cloud.public['lab-a1']}" in output, output
@@ -256,6 +295,9 @@ def test_behind_jump_hosts_runbooks_refuse_or_warn_before_they_start(user, jump_
         output = user.run_cli("run", *refused, "-i", "mine", "-e", "reason='a test of the lab'", fails=True)
         assert "reaches no edge" in " ".join(output.split()), output
     output, record = user.runs("dr_failback", "to=west", "confirm=west", "replay=none")
-    assert output.index("cannot verify") < output.index("3 Confirm") and record["facts"]["outcome"] == "not verified as a client"
+    assert (
+        output.index("cannot verify") < output.index("3 Confirm")
+        and record["facts"]["outcome"] == "not verified as a client"
+    )
     user.opens_ports()
     assert health(user, user.url("lab-dr1")) == "ready"

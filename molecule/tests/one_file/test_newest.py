@@ -1,4 +1,6 @@
-"""The wheel, installed on the newest supported Python with its ansible-core, deploys a lab and passes a failover drill."""
+"""The wheel, installed on the newest supported Python with its ansible-core, deploys a lab and passes a failover
+drill.
+"""
 
 import json
 import re
@@ -19,7 +21,9 @@ CORE = max(re.findall(r"ansible-core==([\d.]+)", " ".join(PROJECT["dependencies"
 
 
 def run(*command, **options) -> str:
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **{"env": USERS_ENVIRONMENT} | options)
+    done = subprocess.run(
+        command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **{"env": USERS_ENVIRONMENT} | options
+    )
     print(done.stdout)
     assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-2000:]
     return done.stdout
@@ -29,7 +33,18 @@ def run(*command, **options) -> str:
 def installed(tmp_path):
     """The bin folder of an environment that has only the wheel and its dependencies."""
     python = shutil.which(f"python{PYTHON}") or install("python", tmp_path, PYTHON)
-    run(sys.executable, "-m", "pip", "wheel", "--quiet", "--no-deps", "--no-build-isolation", "--wheel-dir", tmp_path, ROOT)
+    run(
+        sys.executable,
+        "-m",
+        "pip",
+        "wheel",
+        "--quiet",
+        "--no-deps",
+        "--no-build-isolation",
+        "--wheel-dir",
+        tmp_path,
+        ROOT,
+    )
     run(python, "-m", "venv", tmp_path / "venv")
     run(tmp_path / "venv/bin/pip", "install", "--quiet", "--no-compile", *tmp_path.glob("*.whl"))
     return tmp_path / "venv/bin"

@@ -1,7 +1,8 @@
-"""Every host and the control machine's files are destroyed, and the service is recovered from the kit and an SFTP server.
+"""Every host and the control machine's files are destroyed, and the service is recovered from the kit and an SFTP
+server.
 
-The standby region is the active one when they are lost. Two hosts come back at other addresses, and the operator has a new SSH key.
-By then the repository holds three days of backups, and is 90 ms away.
+The standby region is the active one when they are lost. Two hosts come back at other addresses, and the operator has a
+new SSH key. By then the repository holds three days of backups, and is 90 ms away.
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
 
@@ -40,7 +41,9 @@ NODES = ("db_g1", "db_g2", "db_g3")
 
 
 class Survivor(Deployer):
-    """A Deployer that keeps only what survives the disaster: the recovery kit, and the clients' token and CA certificate."""
+    """A Deployer that keeps only what survives the disaster: the recovery kit, and the clients' token and CA
+    certificate.
+    """
 
     def __init__(self) -> None:
         (PLACE / "control").mkdir(parents=True, exist_ok=True)
@@ -50,20 +53,30 @@ class Survivor(Deployer):
 
     @property
     def edges(self) -> list[dict[str, str]]:
-        return [{"zone": "1"} | {mode: f"https://{self.hosts['lab-dr1']['address']}:{port}" for mode, port in PORTS.items()}]
+        return [
+            {"zone": "1"} | {mode: f"https://{self.hosts['lab-dr1']['address']}:{port}" for mode, port in PORTS.items()}
+        ]
 
     def loses_every_host(self) -> None:
         subprocess.run(["docker", "rm", "--force", "--volumes", *self.hosts], check=True, capture_output=True)
 
     def starts_from_nothing(self) -> None:
-        """Recreate the servers empty. Wipe the operator's home directory, then create a new SSH key and reinstall Holdfast."""
+        """Recreate the servers empty.
+
+        Wipe the operator's home directory, then create a new SSH key and reinstall Holdfast.
+        """
         self.loses_every_host()
         shutil.rmtree(self.place)
         self.home.mkdir(parents=True)
         start_all_hosts()
         public = new_key(self.home / "key")
         for name in self.hosts:
-            subprocess.run(["docker", "exec", "-i", name, "tee", "/root/.ssh/authorized_keys"], input=f"{public}\n", text=True, check=True)
+            subprocess.run(
+                ["docker", "exec", "-i", name, "tee", "/root/.ssh/authorized_keys"],
+                input=f"{public}\n",
+                text=True,
+                check=True,
+            )
         self.install()
 
     def fetches_the_inventory(self) -> None:
@@ -85,8 +98,13 @@ def recall(name: str):
 
 
 def stored_files() -> dict[Path, int]:
-    """Return the size of each repository file. Contents need no comparison, because restic names files by their checksums."""
-    found = (path for path in recall("server").repositories.rglob("*") if path.is_file() and path.parent.name != "locks")
+    """Return the size of each repository file.
+
+    Contents need no comparison, because restic names files by their checksums.
+    """
+    found = (
+        path for path in recall("server").repositories.rglob("*") if path.is_file() and path.parent.name != "locks"
+    )
     return {path: path.stat().st_size for path in found if "-restic-temp-" not in path.name}
 
 
@@ -170,7 +188,9 @@ def test_wrong_passwords_an_empty_repository_and_running_site_instead_of_recover
         assert field in user.run_cli("fetch-inventory", "wrong.ini", "mine", fails=True)
     user.fetches_the_inventory()
     empty = ("-e", f"{REASON} confirm=west", "-e", f"backup_repository={recall('server').url}/empty")
-    assert "Nothing was changed" in user.run_cli("run", "recover", "-i", "mine", "--accept-host-keys", *empty, fails=True)
+    assert "Nothing was changed" in user.run_cli(
+        "run", "recover", "-i", "mine", "--accept-host-keys", *empty, fails=True
+    )
     assert user.host("lab-b1").run("find /etc/holdfast /opt/holdfast -type f").stdout == ""
     assert "run recover" in user.run_cli(*SITE, fails=True)
     assert user.host("lab-b1").check_output("docker ps --all --quiet") == ""

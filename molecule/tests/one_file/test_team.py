@@ -1,7 +1,9 @@
-"""Anna deploys. Ben has an empty home directory, a fresh clone, the vault password and his own SSH key, and does everything else.
+"""Anna deploys.
 
-Anna installed Holdfast with pip, and Ben works from this checkout. Their directories stay in .lab/team with the hosts, so that a step that
-failed can be run again alone, with -k. `bin/lab down` removes both.
+Ben has an empty home directory, a fresh clone, the vault password and his own SSH key, and does everything else.
+
+Anna installed Holdfast with pip, and Ben works from this checkout. Their directories stay in .lab/team with the hosts,
+so that a step that failed can be run again alone, with -k. `bin/lab down` removes both.
 """
 
 import json
@@ -34,13 +36,21 @@ def run(operator: Deployer, runbook: str, variables: str, **options) -> str:
 
 
 def logs_in_as_root(lab: Deployer, key) -> bool:
-    options = ["-F/dev/null", "-oBatchMode=yes", "-oIdentitiesOnly=yes", f"-oUserKnownHostsFile={paths.KNOWN_HOSTS}", "-i", key]
+    options = [
+        "-F/dev/null",
+        "-oBatchMode=yes",
+        "-oIdentitiesOnly=yes",
+        f"-oUserKnownHostsFile={paths.KNOWN_HOSTS}",
+        "-i",
+        key,
+    ]
     return subprocess.run(["ssh", *options, f"root@{lab.hosts['lab-b1']['address']}", "true"]).returncode == 0
 
 
 def served_certificates(lab: Deployer) -> set[str]:
     return {
-        ssl.get_server_certificate((lab.hosts[name]["address"], 5001), timeout=10) for name in ("lab-a1", "lab-b1", "lab-c1", "lab-dr1")
+        ssl.get_server_certificate((lab.hosts[name]["address"], 5001), timeout=10)
+        for name in ("lab-a1", "lab-b1", "lab-c1", "lab-dr1")
     }
 
 
@@ -55,7 +65,9 @@ def anna():
         anna.init_inventory()
         anna.add_standby()
         # Use ${HOME}, which ssh expands from the environment. By default, ssh would use the real user's home directory.
-        anna.set_variables("personal", ansible_ssh_common_args="-o UserKnownHostsFile=${HOME}/known_hosts -o IdentitiesOnly=yes")
+        anna.set_variables(
+            "personal", ansible_ssh_common_args="-o UserKnownHostsFile=${HOME}/known_hosts -o IdentitiesOnly=yes"
+        )
     return anna
 
 
@@ -66,7 +78,12 @@ def ben(anna):
     (PLACE / "ben").mkdir()
     ben = Deployer(PLACE / "ben")
     ben.deploy = ROOT / "bin/holdfast-deploy"
-    ben.process_options["env"] |= {"HOLDFAST_SSH_KEY": str(BENS_KEY), "SSH_AUTH_SOCK": "", "SUDO_USER": "ben", "TZ": "Asia/Tokyo"}
+    ben.process_options["env"] |= {
+        "HOLDFAST_SSH_KEY": str(BENS_KEY),
+        "SSH_AUTH_SOCK": "",
+        "SUDO_USER": "ben",
+        "TZ": "Asia/Tokyo",
+    }
     shutil.copy(anna.home / PASSWORD, ben.home)
     umask = os.umask(0o002)
     clone(ORIGIN, ben.place / CLONE)
@@ -99,7 +116,10 @@ def test_a_second_operator_gets_ssh_access_and_the_pushed_inventory_has_no_plain
 def test_a_wrong_vault_password_is_refused_before_anything_changes(anna, ben):
     (ben.home / PASSWORD).write_text("another team's password\n")
     before = anna.host("lab-dr1").check_output("cat /etc/holdfast/deployed.json")
-    for output in (ben.run_cli("site", "-i", CLONE, fails=True), run(ben, "dr_failover", "to=west confirm=west", fails=True)):
+    for output in (
+        ben.run_cli("site", "-i", CLONE, fails=True),
+        run(ben, "dr_failover", "to=west confirm=west", fails=True),
+    ):
         assert PASSWORD in output, output
     assert anna.host("lab-dr1").check_output("cat /etc/holdfast/deployed.json") == before
     assert {health(anna, edge["cp"]) for edge in anna.edges} == {"ready"}
@@ -131,7 +151,9 @@ def test_ben_can_fail_back_and_receives_earlier_records(anna, ben):
     run(ben, "dr_failback", f"to={REGION} confirm={REGION} replay=safe")
     wait_until_ready(anna)
     assert_node_count(anna, 3)
-    assert list(ben.state_directory.glob("evidence/*-restore_node/record.json")), "earlier records must be fetched from the monitors"
+    assert list(ben.state_directory.glob("evidence/*-restore_node/record.json")), (
+        "earlier records must be fetched from the monitors"
+    )
 
 
 def test_certificates_are_renewed_and_rotated(anna, ben):
@@ -152,7 +174,9 @@ def test_both_monitors_show_bens_runs(anna):
         url = f"https://{anna.hosts[name]['address']}:9090/user/"
         assert client.get(url, timeout=10).status_code == 401
         page = client.get(url, auth=("holdfast", vault["vault_monitoring_password"]), timeout=10).text
-        assert all(runbook in page for runbook in ("restore_node", "dr_failover", "dr_failback", "rotate_certificates")), page
+        assert all(
+            runbook in page for runbook in ("restore_node", "dr_failover", "dr_failback", "rotate_certificates")
+        ), page
         record = anna.host(name).check_output("cat $(ls /var/lib/holdfast-records/*-dr_failover/record.json | tail -1)")
         assert json.loads(record)["operator"].startswith("ben@")
 
@@ -171,6 +195,8 @@ def test_ben_removes_anna_but_not_himself_and_a_stale_clone_cannot_undo_it(anna,
     git(inventory, "push", "--quiet")
     assert not logs_in_as_root(anna, paths.SSH_KEY)
 
-    assert "accept_stale_checkout" in ben.run_cli("site", "-i", "stale", fails=True) and not logs_in_as_root(anna, paths.SSH_KEY)
+    assert "accept_stale_checkout" in ben.run_cli("site", "-i", "stale", fails=True) and not logs_in_as_root(
+        anna, paths.SSH_KEY
+    )
     git(stale, "pull", "--quiet")
     ben.run_cli("preflight", "-i", "stale")

@@ -1,4 +1,5 @@
-"""Three servers from `init --stretched`, 40, 60 and 80 ms apart: each site is drilled, and the first is lost for good and replaced.
+"""Three servers from `init --stretched`, 40, 60 and 80 ms apart: each site is drilled, and the first is lost for good
+and replaced.
 
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
@@ -58,7 +59,10 @@ class Operator(Deployer):
         return f"https://{self.hosts[name]['address']}:{PORTS[mode]}"
 
     def sets_distance(self, one_way_ms: dict[str, int] = ONE_WAY_MS) -> None:
-        """Add network latency between the sites. Call this again after a host restarts, because the restart removes its delay."""
+        """Add network latency between the sites.
+
+        Call this again after a host restarts, because the restart removes its delay.
+        """
         links = {hosts.Host(name, self.hosts[name]["address"], "", "", True): ms for name, ms in one_way_ms.items()}
         delay.set_links(Report("delay", 1), links)
 
@@ -72,7 +76,14 @@ class Operator(Deployer):
 
 
 def drill(name: str, options: str = "") -> list[str]:
-    return ["run", "zone_drill", "-i", "mine", "-e", f"{REASON} drill_zone={SERVERS[name]} confirm={SERVERS[name]} {options}".strip()]
+    return [
+        "run",
+        "zone_drill",
+        "-i",
+        "mine",
+        "-e",
+        f"{REASON} drill_zone={SERVERS[name]} confirm={SERVERS[name]} {options}".strip(),
+    ]
 
 
 @contextmanager
@@ -80,7 +91,9 @@ def clients_of(user, name: str):
     """Run a default Python client in each mode. Each connects to host `name` first, and falls back to the DNS name."""
 
     def pinned(mode):
-        client = Client([user.url(name, mode), f"https://{mode}.{DOMAIN}:{PORTS[mode]}"], user.token("write"), user.ca_file)
+        client = Client(
+            [user.url(name, mode), f"https://{mode}.{DOMAIN}:{PORTS[mode]}"], user.token("write"), user.ca_file
+        )
         return Application(user, lambda *_: lambda key: client.put(key, "v"), mode)
 
     clients = [pinned(mode) for mode in PORTS]
@@ -99,7 +112,9 @@ def clients_of(user, name: str):
                 client.stopping.set()
                 client.join()
     print(f"Python client of {name}: downtime in s {downtimes}")
-    assert all(2 < seconds < RTO_SECONDS for seconds in downtimes.values()), "under 2 s means that the client was not using the lost site"
+    assert all(2 < seconds < RTO_SECONDS for seconds in downtimes.values()), (
+        "under 2 s means that the client was not using the lost site"
+    )
     assert clients[0].missing(user, user.hosts[SECOND if name == FIRST else FIRST]["address"], 0) == []
 
 
@@ -139,7 +154,12 @@ def test_init_writes_the_inventory(user, outside):
     user.set_container_variables()
     receiver = {"name": "critical", "webhook_configs": [{"url": f"{pager.url}/page", "send_resolved": False}]}
     user.set_variables("outside", backup_access=server.authorize(user.home), monitoring_receivers=[receiver])
-    user.set_variables("drills", drills_allowed=True, drill_power_off_command=" ".join(POWER_OFF), drill_power_on_command="docker start")
+    user.set_variables(
+        "drills",
+        drills_allowed=True,
+        drill_power_off_command=" ".join(POWER_OFF),
+        drill_power_on_command="docker start",
+    )
 
 
 def test_distant_sites_are_refused(user):
@@ -162,7 +182,10 @@ def test_no_alert_fires_at_rest(user):
             started = time.monotonic()
             client.put(f"rest-{name}", "v")
             seconds.setdefault((name, mode), []).append(time.monotonic() - started - 2 * ONE_WAY_MS[name] / 1000)
-    print("Median write in ms, less the client's round trip:", {key: round(1000 * statistics.median(s)) for key, s in seconds.items()})
+    print(
+        "Median write in ms, less the client's round trip:",
+        {key: round(1000 * statistics.median(s)) for key, s in seconds.items()},
+    )
     assert statistics.median(seconds[THIRD, "cp"]) > 0.06, "the delay is not in effect"
     assert fired(user, began) == {}
     user.run_cli("health", "-i", "mine")
@@ -186,7 +209,10 @@ def test_values_of_1_mib_are_written_through_every_site(user):
 
 
 def test_the_isolation_ends_without_the_control_machine(user):
-    """Kills a drill while a site is isolated. A second drill takes over its lock, but fails preflight because the site is still down."""
+    """Kills a drill while a site is isolated.
+
+    A second drill takes over its lock, but fails preflight because the site is still down.
+    """
     wait_until_ready(user)
     command = [user.deploy, *drill(THIRD, "drill_outage_seconds=15")]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.process_options) as run:
@@ -232,7 +258,8 @@ def test_paging_dns_and_health_survive_the_first_site(user, outside):
     assert last_answer(30, lambda: set(ask(server, f"cp.{DOMAIN}")[0]), left.__eq__) == left
     output = user.run_cli("health", "-i", "mine", fails=True)
     assert FIRST in output and "HTML report" in output, output
-    outside[1].wait_for("/page", f"ssh {FIRST} uptime", seconds=480)  # the HostDown alert can take a group_interval to arrive
+    # the HostDown alert can take a group_interval to arrive
+    outside[1].wait_for("/page", f"ssh {FIRST} uptime", seconds=480)
 
 
 def test_the_first_host_is_replaced(user):
@@ -245,10 +272,14 @@ def test_the_first_host_is_replaced(user):
 
 def test_replaced_host_serves_the_old_data_and_site_is_idempotent(user):
     assert [node["state"] for node in region_status(user, FIRST)["nodes"].values()] == ["member"] * 3
-    assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", "the node was not refilled"
+    assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", (
+        "the node was not refilled"
+    )
     for mode in PORTS:
         url = f"{user.url(FIRST, mode)}/v1/kv/large-{FIRST}"
-        wait_on_lab("the new host serves the old value", lambda url=url: user.client().get(url, timeout=30).content == LARGE, 60)
+        wait_on_lab(
+            "the new host serves the old value", lambda url=url: user.client().get(url, timeout=30).content == LARGE, 60
+        )
     assert len(ask(NameServer.parse(user.hosts[FIRST]["address"]), f"cp.{DOMAIN}")[0]) == 3
     assert UNCHANGED.search(user.run_cli("site", "-i", "mine"))
 

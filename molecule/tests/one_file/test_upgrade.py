@@ -1,4 +1,6 @@
-"""Deploys each earlier release as its own manual describes, upgrades it to this checkout under load, and downgrades it again."""
+"""Deploys each earlier release as its own manual describes, upgrades it to this checkout under load, and downgrades it
+again.
+"""
 
 import re
 import shutil
@@ -24,7 +26,9 @@ from tests.support.waiting import wait_on_lab
 
 
 class Checkout(Deployer):
-    """Deploys release f06a5c5 the way its users did: from a Git checkout, with an edited copy of the example inventory."""
+    """Deploys release f06a5c5 the way its users did: from a Git checkout, with an edited copy of the example
+    inventory.
+    """
 
     watchers = ("lab-ops1", "lab-dr1")
 
@@ -36,7 +40,8 @@ class Checkout(Deployer):
         self.adapts_the_example()
         self.set_container_variables(app_rate_limits="unlimited")
         released = yaml.safe_load((self.checkout / "inventories/lab/group_vars/all/baseline.yml").read_text())
-        self.set_variables("kernel", baseline_sysctl=released["baseline_sysctl"])  # this release cannot read names with wildcards
+        # this release cannot read names with wildcards
+        self.set_variables("kernel", baseline_sysctl=released["baseline_sysctl"])
         self.set_variables("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
         shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
         (self.home / ".holdfast-vault-password").write_text("the vault password\n")
@@ -73,8 +78,16 @@ class Checkout(Deployer):
 
     def in_checkout(self, *command) -> None:
         password = {"ANSIBLE_VAULT_PASSWORD_FILE": str(self.home / ".holdfast-vault-password")}
-        env = self.process_options["env"] | password | {"PATH": f"{self.checkout}/.venv/bin:{self.process_options['env']['PATH']}"}
-        succeeded(subprocess.run(command, cwd=self.checkout, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True))
+        env = (
+            self.process_options["env"]
+            | password
+            | {"PATH": f"{self.checkout}/.venv/bin:{self.process_options['env']['PATH']}"}
+        )
+        succeeded(
+            subprocess.run(
+                command, cwd=self.checkout, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True
+            )
+        )
 
     def plays(self, playbook: str, *options: str) -> None:
         self.in_checkout("ansible-playbook", f"playbooks/{playbook}.yml", "-i", self.file.parent, *options)
@@ -89,7 +102,10 @@ def user(request, tmp_path):
     make_hosts()
     own = request.param(tmp_path)
     own.deploys_the_release()
-    own.ca_file, own.data["token_files"]["write"] = str(own.state_directory / "pki/ca.pem"), str(own.state_directory / "tokens/write")
+    own.ca_file, own.data["token_files"]["write"] = (
+        str(own.state_directory / "pki/ca.pem"),
+        str(own.state_directory / "tokens/write"),
+    )
     failed_before = request.session.testsfailed
     yield own
     if request.session.testsfailed == failed_before:  # after a failure, keep the hosts for debugging
@@ -101,17 +117,30 @@ def test_upgrade_fails_no_request_and_data_survives_a_downgrade(user, tmp_path):
     before = Stored(user, "before")
     before.write()
     restore_point = take_restore_point(user, ZONES)
-    user.client().post(f"{user.edges[0]['cp']}/write/before-1", data="overwritten by mistake", timeout=10).raise_for_status()
+    user.client().post(
+        f"{user.edges[0]['cp']}/write/before-1", data="overwritten by mistake", timeout=10
+    ).raise_for_status()
 
     user.install()
     with measured(user, tmp_path):
         user.run_cli(*SITE)
-    user.run_cli("run", "restore_key", "-i", "mine", "-e", f"{REASON} mode=cp key=before-1 to={restore_point} write=true confirm=before-1")
+    user.run_cli(
+        "run",
+        "restore_key",
+        "-i",
+        "mine",
+        "-e",
+        f"{REASON} mode=cp key=before-1 to={restore_point} write=true confirm=before-1",
+    )
     assert before.missing() == []
     after = Stored(user, "after")
     after.write()
     assert after.missing() == []
-    wait_on_lab("the standby follows", lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"}, 120)
+    wait_on_lab(
+        "the standby follows",
+        lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"},
+        120,
+    )
     assert UNCHANGED.search(user.run_cli(*SITE))
     user.run_cli("health", "-i", "mine")
 

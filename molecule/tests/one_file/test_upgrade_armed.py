@@ -1,4 +1,5 @@
-"""Upgrades release 76714929 under load, with data format 2, SFTP backups and automatic failover armed, and rolls back to it.
+"""Upgrades release 76714929 under load, with data format 2, SFTP backups and automatic failover armed, and rolls back
+to it.
 
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
@@ -96,7 +97,9 @@ def assert_no_failover(user: Operator) -> None:
     status = region_status(user, "lab-a1")
     assert status["serving_epoch"] == status["epoch"] == recall("epoch")
     wait_on_lab(
-        "the standby replicates", lambda: {one.get("link") for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"}, 120
+        "the standby replicates",
+        lambda: {one.get("link") for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"},
+        120,
     )
     user.wait_until_armed()
 

@@ -1,7 +1,7 @@
 """Region drills that go wrong, beside an application that uses the Python client, and a pager.
 
-Each test prints what the application saw, what was left behind and which alerts paged. tests/runbooks/test_region_drill.py covers every
-combination of fault and ending without a lab.
+Each test prints what the application saw, what was left behind and which alerts paged.
+tests/runbooks/test_region_drill.py covers every combination of fault and ending without a lab.
 """
 
 import contextlib
@@ -26,7 +26,8 @@ from tests.support.waiting import wait_on_lab
 __all__ = ["pager"]  # a fixture
 
 EAST, WEST = ("lab-a1", "lab-b1", "lab-c1"), "lab-dr1"
-#: These tests need no fine RTO. At higher rates, a region that keeps serving behind a cut link leaves two slow cores no time to fence it.
+#: These tests need no fine RTO. At higher rates, a region that keeps serving behind a cut link leaves two slow cores no
+#: time to fence it.
 DRILL = {"drill": True, "drill_writes_per_second": 5, "drill_reads_per_second": 2}
 OUTAGE_ALERTS = {"RegionUnseen", "ServiceDown", "NoRegionServes"}
 FIVE_MINUTES = 300
@@ -86,15 +87,23 @@ class Scene:
         self.process.wait()
 
     def pages(self):
-        return {alert["labels"]["alertname"] for *route, alert in list(self.pager.received) if route == ["critical", "firing"]}
+        return {
+            alert["labels"]["alertname"]
+            for *route, alert in list(self.pager.received)
+            if route == ["critical", "firing"]
+        }
 
     def left_behind(self, active=EAST[0]):
         address = self.lab.hosts[active]["address"]
         found = {
             "isolation": any(map(is_isolated, (*EAST, WEST))),
             "lock": on(WEST, "test -e /etc/holdfast/runbook.lock").returncode == 0,
-            "silence": any(succeeded(on(monitor, "amtool silence query --quiet")).stdout.strip() for monitor in MONITORS),
-            "keys": any(list(kv_client(self.lab, f"https://{address}:{port}").list("__drill:")) for port in (5001, 5002)),
+            "silence": any(
+                succeeded(on(monitor, "amtool silence query --quiet")).stdout.strip() for monitor in MONITORS
+            ),
+            "keys": any(
+                list(kv_client(self.lab, f"https://{address}:{port}").list("__drill:")) for port in (5001, 5002)
+            ),
         }
         return {what for what, left in found.items() if left}
 
@@ -103,8 +112,14 @@ class Scene:
         now = time.time()
         wait_on_lab("the application is served", lambda: self.application.acknowledged(now), 60)
         wait_until_ready(self.lab)
-        lost, found = self.application.missing(self.lab, self.lab.hosts[EAST[0]]["address"], self.since), self.left_behind()
-        seen = f"longest gap {self.application.downtime(self.since):.1f} s, {len(self.application.errors(self.since))} errors"
+        lost, found = (
+            self.application.missing(self.lab, self.lab.hosts[EAST[0]]["address"], self.since),
+            self.left_behind(),
+        )
+        seen = (
+            f"longest gap {self.application.downtime(self.since):.1f} s, "
+            f"{len(self.application.errors(self.since))} errors"
+        )
         print(f"RESULT {seen}, {len(lost)} writes lost; left behind: {sorted(found)}; paged: {sorted(self.pages())}")
         assert (lost, found) == ([], left)
 
@@ -112,7 +127,11 @@ class Scene:
 @pytest.fixture
 def scene(lab, pager, tmp_path):
     wait_until_ready(lab)
-    wait_on_lab("west replicates", lambda: all(node.get("link") == "up" for node in region_status(lab, WEST)["nodes"].values()), 120)
+    wait_on_lab(
+        "west replicates",
+        lambda: all(node.get("link") == "up" for node in region_status(lab, WEST)["nodes"].values()),
+        120,
+    )
     wait_on_lab("no outage alert", lambda: not OUTAGE_ALERTS & set(alerts(lab, MONITORS[0]).split()), FIVE_MINUTES)
     application = Application(lab, holdfast_client, "cp")
     with lab_dns(lab), hosts_first():
@@ -219,7 +238,9 @@ def test_somebody_is_paged_if_the_control_machine_dies_after_fencing(scene):
     succeeded(runbook("dr_follow", to="east", confirm="east", replay="safe")[0])
     assert not scene.left_behind(WEST)
 
-    wait_on_lab("no outage alert", lambda: not OUTAGE_ALERTS & set(alerts(scene.lab, MONITORS[0]).split()), FIVE_MINUTES)
+    wait_on_lab(
+        "no outage alert", lambda: not OUTAGE_ALERTS & set(alerts(scene.lab, MONITORS[0]).split()), FIVE_MINUTES
+    )
     print(f"RESULT paged: {sorted(scene.pages())}")
     scene.pager.received.clear()
     assert_passed(*runbook("dr_failover", to="east", fault="link", **DRILL))

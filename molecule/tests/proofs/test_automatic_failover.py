@@ -1,4 +1,7 @@
-"""Automatic failover on a lab with a witness (`bin/lab up --witness`). Each test arms failover first, so any can be rerun alone."""
+"""Automatic failover on a lab with a witness (`bin/lab up --witness`).
+
+Each test arms failover first, so any can be rerun alone.
+"""
 
 import json
 import os
@@ -20,7 +23,8 @@ from tests.support.waiting import wait_on_lab
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
-#: The number of timed drills. Four cover power loss and partition in both directions. Run up to twelve to measure RTOs for the docs.
+#: The number of timed drills. Four cover power loss and partition in both directions. Run up to twelve to measure RTOs
+#: for the docs.
 DRILLS = int(os.environ.get("AUTO_DRILLS", "4"))
 
 
@@ -40,13 +44,20 @@ def arm(lab) -> tuple[str, str]:
 
 def follow(lab, region: str) -> None:
     start_hosts(lab)
-    wait_on_lab(f"{region} has booted", lambda: lab.host(HOST[region]).run("docker exec app_cp_1 holdfast region status").rc == 0, 180)
+    wait_on_lab(
+        f"{region} has booted",
+        lambda: lab.host(HOST[region]).run("docker exec app_cp_1 holdfast region status").rc == 0,
+        180,
+    )
     done, _ = runbook("dr_follow", to=region, confirm=region, replay="none")
     assert done.returncode == 0, done.stdout[-4000:]
 
 
-# The drills alternate direction, so dr_follow is enough between them and no failback is needed. Each direction gets both faults.
-@pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1)))
+# The drills alternate direction, so dr_follow is enough between them and no failback is needed. Each direction gets
+# both faults.
+@pytest.mark.parametrize(
+    ("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1))
+)
 def test_timed_drill_fails_over_within_the_target(lab, number, fault):
     active, standby = arm(lab)
 
@@ -73,16 +84,23 @@ def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path)
         since = time.time()
         try:
             for host in outside:
-                host.check_output("nft %s", f"table inet cut {{ chain in {{ type filter hook prerouting priority -150; {rule}; }}; }}")
+                host.check_output(
+                    "nft %s", f"table inet cut {{ chain in {{ type filter hook prerouting priority -150; {rule}; }}; }}"
+                )
             wait_on_lab("the standby takes over", lambda: region_status(lab, HOST[standby])["serving_epoch"], 60)
             opened = time.time()
-            wait_on_lab("every application is served", lambda: all(one.acknowledged(opened) for one in applications), 30)
+            wait_on_lab(
+                "every application is served", lambda: all(one.acknowledged(opened) for one in applications), 30
+            )
         finally:
             for host in outside:
                 host.run("nft delete table inet cut")
         print(f"one-way partition: down for {max(one.downtime(since) for one in applications):.1f} s")
-        assert not [write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)]
-    run = reported_runs(tmp_path)[-1]  # the report must fetch the failover's record itself, so check before dr_follow runs
+        assert not [
+            write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)
+        ]
+    # the report must fetch the failover's record itself, so check before dr_follow runs
+    run = reported_runs(tmp_path)[-1]
     follow(lab, active)
     assert run["kind"] == "incident" and run["operator"].startswith(f"automatic@{standby}"), run
 
@@ -98,7 +116,10 @@ def no_failover(lab):
 
 def test_witness_restart_and_flapping_link_cause_no_failover(lab):
     # First stop the witness. Then cut the standby off from east, so that only the witness prevents a failover.
-    cut = "nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; }; add rule inet cut in %s drop'"
+    cut = (
+        "nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; }; "
+        "add rule inet cut in %s drop'"
+    )
     east = ", ".join(lab.hosts[name]["address"] for name in ("lab-a1", "lab-b1", "lab-c1"))
     flap = f"for n in 3 12 3; do {cut % f'ip saddr {{ {east} }}'}; sleep $n; nft delete table inet cut; sleep 5; done"
     with no_failover(lab), rotations.load(lab):
@@ -135,7 +156,8 @@ def test_maintenance_runbook_causes_no_failover(lab, name, arguments):
         rotations.runbook(name, **arguments)
 
 
-# Keep this test after the maintenance runbook tests: it leaves the hosts running a version that is not in the inventory.
+# Keep this test after the maintenance runbook tests: it leaves the hosts running a version that is not in the
+# inventory.
 def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})

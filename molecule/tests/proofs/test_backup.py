@@ -20,7 +20,10 @@ from tests.support.waiting import wait_for
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
 REPOSITORIES = "/srv/holdfast/restic"
-RESTIC = f"restic --repository-file {ACCESS}/repository --password-file {ACCESS}/password --cacert {ACCESS}/ca.pem --retry-lock 2m --quiet"
+RESTIC = (
+    f"restic --repository-file {ACCESS}/repository --password-file {ACCESS}/password --cacert {ACCESS}/ca.pem "
+    "--retry-lock 2m --quiet"
+)
 #: Runs restic on the operations host as the backup server's user, who owns the files.
 LOCAL = f"runuser -u restic-rest-server -- restic --no-cache --retry-lock 2m --quiet -r {REPOSITORIES}"
 METRICS = "/var/lib/prometheus/node-exporter"
@@ -28,7 +31,9 @@ METRICS = "/var/lib/prometheus/node-exporter"
 
 def request_statuses(host, *requests: str, stranger: bool = False) -> dict[str, int]:
     lines = "\\n".join(requests)
-    output = host.check_output(f"printf '{lines}\\n' | {script_command('backup_requests.py')} {'stranger' if stranger else ''}")
+    output = host.check_output(
+        f"printf '{lines}\\n' | {script_command('backup_requests.py')} {'stranger' if stranger else ''}"
+    )
     return {line.rsplit(" ", 1)[0]: int(line.rsplit(" ", 1)[1]) for line in output.splitlines()}
 
 
@@ -51,7 +56,10 @@ def backed_up(lab):
     write_and_back_up(lab)
     for name in lab.serving:
         [node] = nodes(host := lab.host(name))
-        host.check_output(f"holdfast backup collect {node} --data /srv/holdfast/redis/{node} --store /srv/holdfast/backup/{node} --census")
+        host.check_output(
+            f"holdfast backup collect {node} --data /srv/holdfast/redis/{node} --store /srv/holdfast/backup/{node} "
+            "--census"
+        )
     back_up(lab, lab.serving)
 
 
@@ -89,10 +97,17 @@ def test_a_host_can_neither_delete_nor_overwrite_backups(lab, ops, backed_up):
     pack = ops.check_output(f"cd {REPOSITORIES}/lab-a1/data && ls -d */* | head -1").split("/")[1]
     own = [f"lab-a1/data/{pack}", "lab-a1/config", f"lab-a1/snapshots/{before[0]}"]
     statuses = request_statuses(
-        host, *[f"{method} {path}" for path in own for method in ("DELETE", "POST", "GET")], "GET lab-b1/config", "DELETE lab-b1/config"
+        host,
+        *[f"{method} {path}" for path in own for method in ("DELETE", "POST", "GET")],
+        "GET lab-b1/config",
+        "DELETE lab-b1/config",
     )
-    assert {status for request, status in statuses.items() if request.startswith(("DELETE", "POST"))} <= {401, 403}, statuses
-    assert all(statuses[f"GET {path}"] == 200 for path in own), "control: the host must be able to read its own repository"
+    assert {status for request, status in statuses.items() if request.startswith(("DELETE", "POST"))} <= {401, 403}, (
+        statuses
+    )
+    assert all(statuses[f"GET {path}"] == 200 for path in own), (
+        "control: the host must be able to read its own repository"
+    )
     assert statuses["GET lab-b1/config"] == 401
     assert set(request_statuses(host, f"GET {own[0]}", stranger=True).values()) == {401}
     host.run(f"{RESTIC} forget --keep-last 1 --prune")
@@ -123,7 +138,9 @@ def test_a_flipped_bit_in_the_repository_is_noticed(ops, backed_up):
 def test_restore_drill_verifies_every_node(lab, ops, backed_up):
     done, record = runbook("restore_drill")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
-    assert record["operator_name"] and record["operator_key"] in ops.check_output("journalctl --unit ssh --grep Accepted")
+    assert record["operator_name"] and record["operator_key"] in ops.check_output(
+        "journalctl --unit ssh --grep Accepted"
+    )
     restored = {(one["host"], one["node"]): one for one in record["facts"]["restores"]}
     assert len(restored) == 6 and all(one["event"] == "RESTORE_VERIFIED" for one in restored.values())
     for node in (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3")):
@@ -156,7 +173,11 @@ def test_checklist_passes_for_recent_and_tested_backups(backed_up):
     """See serving/test_verify.py for the checklist on a lab that may have no backups yet."""
     done = play("playbooks/verify.yml")
     verdicts = {item["item"]: item for item in json.loads((ROOT / ".lab/evidence/verify.json").read_text())["items"]}
-    for item in ("Backups are made and recent", "A restore was proven within a week", "Open ports are the declared ones"):
+    for item in (
+        "Backups are made and recent",
+        "A restore was proven within a week",
+        "Open ports are the declared ones",
+    ):
         assert verdicts[item]["verdict"] == "PASS", (verdicts[item], done.stdout[-2000:])
 
 
@@ -176,8 +197,15 @@ def test_restore_drill_refuses_an_unknown_host_or_unavailable_time(backed_up, ar
 
 
 def test_corrupted_backup_fails_the_restore_drill(lab, ops, backed_up):
-    """A host uploads a snapshot with a flipped bit in each file. As a control, the drill passes once that snapshot is removed."""
-    host, place, store = lab.host("lab-a1"), f"/srv/holdfast/doctored-{uuid.uuid4()}/db_g1", "/srv/holdfast/backup/db_g1"
+    """A host uploads a snapshot with a flipped bit in each file.
+
+    As a control, the drill passes once that snapshot is removed.
+    """
+    host, place, store = (
+        lab.host("lab-a1"),
+        f"/srv/holdfast/doctored-{uuid.uuid4()}/db_g1",
+        "/srv/holdfast/backup/db_g1",
+    )
     before = snapshots(ops, "lab-a1")
     host.check_output("systemctl stop holdfast-backup@db_g1.timer")
     try:
@@ -187,11 +215,15 @@ def test_corrupted_backup_fails_the_restore_drill(lab, ops, backed_up):
         done, record = runbook("restore_drill", host="lab-a1", node="db_g1")
         assert done.returncode != 0 and record["verdict"] == "failed", done.stdout[-3000:]
         assert "checksum mismatch" in record["facts"]["restores"][0]["why"]
-        assert 'last_run_success{host="lab-a1",node="db_g1"} 0' in ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
+        assert 'last_run_success{host="lab-a1",node="db_g1"} 0' in ops.check_output(
+            f"cat {METRICS}/holdfast_backup_server.prom"
+        )
     finally:
         for surplus in set(snapshots(ops, "lab-a1")) - set(before):
             ops.check_output(as_server(ops, f"lab-a1 forget {surplus}"))
-        host.check_output(f"rm -rf {place} && systemctl start holdfast-backup@db_g1.timer && systemctl start holdfast-backup@db_g1")
+        host.check_output(
+            f"rm -rf {place} && systemctl start holdfast-backup@db_g1.timer && systemctl start holdfast-backup@db_g1"
+        )
     done, record = runbook("restore_drill", host="lab-a1", node="db_g1")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-3000:]
 

@@ -25,7 +25,11 @@ def elsewhere(request, lab, backed_up, tmp_path_factory):
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with served(request.param, gateway) as server:
         access = {name: server.authorize(tmp_path_factory.mktemp(name)) for name in [*with_nodes(lab), "lab-ops1"]}
-        variables = {"backup_repository": server.url, "keys_of": access, "backup_access": "{{ keys_of[inventory_hostname] }}"}
+        variables = {
+            "backup_repository": server.url,
+            "keys_of": access,
+            "backup_access": "{{ keys_of[inventory_hostname] }}",
+        }
         if server.ca:
             variables["backup_ca_file"] = server.ca
         made = play("playbooks/backup.yml", variables=variables)
@@ -40,7 +44,9 @@ def test_every_node_is_in_the_repository_and_a_second_run_changes_nothing(lab, e
     listed = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
     assert {(one["host"], one["node"]) for one in listed} == expected and len(expected) == 6
     assert sorted(path.name for path in server.repositories.iterdir()) == ["_inventory", *sorted(lab.hosts)]
-    assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "lab-ops1 must back up only its logs"
+    assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], (
+        "lab-ops1 must back up only its logs"
+    )
     again = play("playbooks/backup.yml", variables=variables)
     assert again.returncode == 0 and not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
@@ -63,7 +69,9 @@ def test_node_is_restored_from_the_external_repository(lab, elsewhere):
     host = lab.host("lab-a1")
     before = int(host.check_output("docker exec db_g1 redis-cli dbsize"))
     try:
-        done, record = runbook("restore_node", host="lab-a1", node="db_g1", to="newest", restore_from="repository", confirm="db_g1")
+        done, record = runbook(
+            "restore_node", host="lab-a1", node="db_g1", to="newest", restore_from="repository", confirm="db_g1"
+        )
         assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
         assert record["facts"]["restored"]["source"] == "repository"
         assert host.check_output("docker exec db_g1 redis-cli --raw hget holdfast:guard state") == "member"

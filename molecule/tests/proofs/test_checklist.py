@@ -1,4 +1,7 @@
-"""Runs the commands in docs/checklist.md and docs/exercises.md, and tests log forwarding. Each test needs only a lab with east active."""
+"""Runs the commands in docs/checklist.md and docs/exercises.md, and tests log forwarding.
+
+Each test needs only a lab with east active.
+"""
 
 import json
 import re
@@ -14,7 +17,8 @@ from tests.support.lab.watched import query
 from tests.support.programs import succeeded
 from tests.support.waiting import last_answer
 
-#: Substitutions that adapt the checklist's commands to the lab. `holdfast health` may exit with 3, for warnings such as DrillOverdue.
+#: Substitutions that adapt the checklist's commands to the lab. `holdfast health` may exit with 3, for warnings such as
+#: DrillOverdue.
 ON_THE_LAB = {
     "holdfast-deploy ": "bin/holdfast-deploy ",
     "-i prod": "-i inventories/lab",
@@ -22,13 +26,21 @@ ON_THE_LAB = {
     "host=a1": "host=lab-a1",
     "holdfast health": "holdfast health || [ $? = 3 ]",
 }
-CERTIFICATE = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=syslog -addext subjectAltName=IP:127.0.0.1 -keyout /run/syslog.key"
-RECEIVER = "sleep 1800 | openssl s_server -quiet -accept 127.0.0.1:16514 -cert /run/syslog.pem -key /run/syslog.key > /run/syslog.out"
+CERTIFICATE = (
+    "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=syslog -addext subjectAltName=IP:127.0.0.1 -keyout "
+    "/run/syslog.key"
+)
+RECEIVER = (
+    "sleep 1800 | openssl s_server -quiet -accept 127.0.0.1:16514 -cert /run/syslog.pem -key /run/syslog.key > "
+    "/run/syslog.out"
+)
 
 
 def sections(page: str) -> dict[str, str]:
     """A page's sections, keyed by the last word of their headings."""
-    return {text.splitlines()[0].split()[-1].lower(): text for text in (ROOT / "docs" / page).read_text().split("\n## ")[1:]}
+    return {
+        text.splitlines()[0].split()[-1].lower(): text for text in (ROOT / "docs" / page).read_text().split("\n## ")[1:]
+    }
 
 
 def scripts(text: str) -> list[str]:
@@ -52,11 +64,18 @@ def follow(lab, section: str, arguments: str = "") -> subprocess.CompletedProces
 
 
 def write(lab, key: str) -> str:
-    return lab.client().put(f"https://{lab.hosts['lab-a1']['address']}:5001/v1/kv/{key}", data="kept", timeout=10).json()["version"]
+    return (
+        lab.client()
+        .put(f"https://{lab.hosts['lab-a1']['address']}:5001/v1/kv/{key}", data="kept", timeout=10)
+        .json()["version"]
+    )
 
 
 def wait_for_alert(lab, labels: str, present: bool) -> None:
-    assert last_answer(300, lambda: bool(query(lab, "lab-ops1", f"ALERTS{{{labels}}}")) == present, bool, pause=3), (labels, present)
+    assert last_answer(300, lambda: bool(query(lab, "lab-ops1", f"ALERTS{{{labels}}}")) == present, bool, pause=3), (
+        labels,
+        present,
+    )
 
 
 @pytest.fixture(autouse=True)
@@ -88,9 +107,14 @@ def test_audit_names_the_writer(lab):
 
 
 def test_log_forwarding_alerts_during_an_outage_then_catches_up_and_can_be_disabled(lab, tmp_path):
-    host, alert = lab.host("lab-a1"), 'alertname="LogForwardingFails", instance="lab-a1"'  # pending is enough: firing takes five minutes
+    # pending is enough: firing takes five minutes
+    host, alert = lab.host("lab-a1"), 'alertname="LogForwardingFails", instance="lab-a1"'
     (tmp_path / "ca.pem").write_text(host.check_output(f"{CERTIFICATE} | tee /run/syslog.pem"))
-    settings = {"logs_forward_host": "127.0.0.1", "logs_forward_port": 16514, "logs_forward_ca_file": str(tmp_path / "ca.pem")}
+    settings = {
+        "logs_forward_host": "127.0.0.1",
+        "logs_forward_port": 16514,
+        "logs_forward_ca_file": str(tmp_path / "ca.pem"),
+    }
     logs = ("playbooks/hosts.yml", "--tags", "logs", "--limit", "lab-a1")
     try:
         succeeded(play(*logs, variables=settings))
@@ -98,10 +122,18 @@ def test_log_forwarding_alerts_during_an_outage_then_catches_up_and_can_be_disab
         host.check_output("docker exec db_g1 redis-cli save")  # makes Redis log a line
         wait_for_alert(lab, alert, True)
         host.check_output("systemd-run --collect --unit=receiver sh -c %s", RECEIVER)
-        # Search the text locally: sudo would log a search on the host, and the search would then match its own log line.
+        # Search the text locally: sudo would log a search on the host, and the search would then match its own log
+        # line.
         wanted = [version, "DB saved on disk", '"source": "systemd"']
-        text = last_answer(90, lambda: host.run("cat /run/syslog.out").stdout, lambda text: all(word in text for word in wanted), pause=2)
-        assert [word for word in wanted if word not in text] == [], host.run("journalctl -u holdfast-logs-forward -u receiver -n 20").stdout
+        text = last_answer(
+            90,
+            lambda: host.run("cat /run/syslog.out").stdout,
+            lambda text: all(word in text for word in wanted),
+            pause=2,
+        )
+        assert [word for word in wanted if word not in text] == [], host.run(
+            "journalctl -u holdfast-logs-forward -u receiver -n 20"
+        ).stdout
         wait_for_alert(lab, alert, False)
     finally:
         host.run("systemctl stop receiver")

@@ -13,6 +13,8 @@ def test_deploy_fails_no_request_and_raises_no_alert(lab):
             done = play("playbooks/site.yml", "--tags", "app", variables={"app_log_level": "INFO"})
             assert done.returncode == 0, done.stdout[-4000:]
         for name, old in before.items():
-            assert not old & set(lab.host(name).check_output(instances).split()), f"the instances on {name} were not replaced"
+            assert not old & set(lab.host(name).check_output(instances).split()), (
+                f"the instances on {name} were not replaced"
+            )
     finally:
         assert play("playbooks/site.yml", "--tags", "app").returncode == 0

@@ -1,6 +1,8 @@
-"""Measures applications' downtime and lost writes in a power loss, a partition and a switchover, with 80 ms between the regions.
+"""Measures applications' downtime and lost writes in a power loss, a partition and a switchover, with 80 ms between the
+regions.
 
-Needs a lab with a witness. Each test starts and ends with east active. The lines that start with RESULT are the README's figures.
+Needs a lab with a witness. Each test starts and ends with east active. The lines that start with RESULT are the
+README's figures.
 """
 
 import contextlib
@@ -22,16 +24,21 @@ from tests.support.lab.regions import assert_passed, runbook, set_delay
 from tests.support.waiting import wait_on_lab
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
-#: Drill options with a low request rate. The drill's default of 100 writes a second, plus 30 from the applications, would
-#: saturate two cores and distort the results.
+#: Drill options with a low request rate. The drill's default of 100 writes a second, plus 30 from the applications,
+#: would saturate two cores and distort the results.
 DRILL = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
-CONNECT = "import socket, sys, time; t = time.monotonic(); socket.create_connection((sys.argv[1], 5001), 5); print(time.monotonic() - t)"
+CONNECT = (
+    "import socket, sys, time; t = time.monotonic(); socket.create_connection((sys.argv[1], 5001), 5); "
+    "print(time.monotonic() - t)"
+)
 EDGE_CONFIG = "/etc/holdfast/edge/haproxy.cfg"
 
 
 def round_trip_ms(lab, to: str) -> float:
-    seconds = [float(lab.host("lab-a1").check_output("python3 -c %s %s", CONNECT, lab.hosts[to]["address"])) for _ in range(5)]
+    seconds = [
+        float(lab.host("lab-a1").check_output("python3 -c %s %s", CONNECT, lab.hosts[to]["address"])) for _ in range(5)
+    ]
     return 1000 * statistics.median(seconds)
 
 
@@ -54,11 +61,16 @@ def applications(lab):
 
 def wait_until_served(applications) -> None:
     now = time.time()
-    wait_on_lab("every application is served", lambda: all(application.acknowledged(now) for application in applications), 60)
+    wait_on_lab(
+        "every application is served", lambda: all(application.acknowledged(now) for application in applications), 60
+    )
 
 
 def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float | None:
-    """Poll the region by IP address, bypassing DNS. Return the time of its first acknowledged write, or None once `give_up` is set."""
+    """Poll the region by IP address, bypassing DNS.
+
+    Return the time of its first acknowledged write, or None once `give_up` is set.
+    """
     client, url = lab.client(), f"https://{lab.hosts[HOST[region]]['address']}:{PORTS[mode]}/v1/kv/opened"
     while not give_up.wait(0.25):
         with contextlib.suppress(OSError):
@@ -68,7 +80,9 @@ def opening_time(lab, region: str, mode: str, give_up: threading.Event) -> float
 
 
 def drill(lab, applications, name: str, to: str, follow_seconds: float, **options) -> tuple[dict, dict[str, list]]:
-    """Run a drill. Assert that every application recovers within `follow_seconds` after region `to` starts accepting writes.
+    """Run a drill.
+
+    Assert that every application recovers within `follow_seconds` after region `to` starts accepting writes.
 
     Return the drill's record and each application's lost writes.
     """
@@ -109,7 +123,9 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
     if fault == "link":
         assert all(lost.values()) and failover["lost_acked_total"] > 0
         times = [write.ended for writes in lost.values() for write in writes]
-        assert failover["loss_window_seconds"] >= max(times) - min(times) - 1, "the report understates what the applications lost"
+        assert failover["loss_window_seconds"] >= max(times) - min(times) - 1, (
+            "the report understates what the applications lost"
+        )
     else:
         assert failover["loss_window_seconds"] < 2
 
@@ -117,17 +133,24 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
         power_on(Report("distance", 1), hosts.existing(), "east")
     failback, lost = drill(lab, applications, "dr_failback", "east", DNS_TTL_SECONDS + 2, replay="safe")
     assert failback["lost_acked_total"] == 0 and not any(lost.values())
-    assert not [write for one in applications for write in one.missing(lab, lab.hosts["lab-a1"]["address"], since)], "replay lost writes"
+    assert not [write for one in applications for write in one.missing(lab, lab.hosts["lab-a1"]["address"], since)], (
+        "replay lost writes"
+    )
     recovered = failback["facts"]["unreplicated_writes"]
     print(f"RESULT   {recovered}")
     assert recovered["recovered"] > 0 or fault == "power"
 
 
 def test_the_drill_fails_if_the_fenced_edges_keep_their_connections(lab):
-    """Negative control: removes `Connection: close` from east's edges. West's edges keep it, so switching back to east passes."""
+    """Negative control: removes `Connection: close` from east's edges.
+
+    West's edges keep it, so switching back to east passes.
+    """
     reload = "docker exec edge bash -c 'kill -USR2 1'"
     for name in lab.serving:
-        lab.host(name).check_output(f"sed --in-place=.intact '/set-header Connection close/d' {EDGE_CONFIG} && {reload}")
+        lab.host(name).check_output(
+            f"sed --in-place=.intact '/set-header Connection close/d' {EDGE_CONFIG} && {reload}"
+        )
     try:
         done, record = runbook("dr_failback", to="west", replay="none", **DRILL)
     finally:
@@ -136,5 +159,8 @@ def test_the_drill_fails_if_the_fenced_edges_keep_their_connections(lab):
     print(record["reasons"])
     assert done.returncode != 0 and record["verdict"] == "failed"
     clients = [client for mode in record["measurement"]["faces"].values() for client in mode["clients"].values()]
-    assert sorted((client["keep_alive"], bool(client["stuck"])) for client in clients) == [(False, False)] * 2 + [(True, True)] * 2
+    assert (
+        sorted((client["keep_alive"], bool(client["stuck"])) for client in clients)
+        == [(False, False)] * 2 + [(True, True)] * 2
+    )
     assert_passed(*runbook("dr_failback", to="east", replay="none", **DRILL))

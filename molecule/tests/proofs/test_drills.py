@@ -27,7 +27,9 @@ def drills(lab, tmp_path_factory):
 
 def test_one_round_passes_and_reports_consistent_results(lab, drills):
     done, results = drills
-    assert [drill["runbook"] for drill in results["drills"]] == ["dr_failover", "dr_failback"], done.stdout + done.stderr
+    assert [drill["runbook"] for drill in results["drills"]] == ["dr_failover", "dr_failback"], (
+        done.stdout + done.stderr
+    )
     assert done.returncode == (0 if results["held"] else 1)
     assert results["held"] == (not any(drill["broken"] for drill in results["drills"]))
     for drill in results["drills"]:
@@ -39,7 +41,12 @@ def test_one_round_passes_and_reports_consistent_results(lab, drills):
     assert failback["lost"] == 0
     for side in ("nodes", "peers"):
         assert min(node["keys"] for node in region_status(lab, "lab-a1")[side].values()) >= KEYS, side
-    assert lab.client("read").get(f"{lab.edges[0]['cp']}/read/__drill:key:00000007", timeout=5).json()["value"].endswith("00000007")
+    assert (
+        lab.client("read")
+        .get(f"{lab.edges[0]['cp']}/read/__drill:key:00000007", timeout=5)
+        .json()["value"]
+        .endswith("00000007")
+    )
 
 
 def test_drill_metrics_are_published_for_scraping(lab, drills):

@@ -33,7 +33,9 @@ def test_old_edge_keeps_serving_if_the_new_one_fails_to_start(lab, cause):
             done = play(*ONE_EDGE, variables=wrong)
             assert done.returncode != 0 and cause in done.stdout and "still running" in done.stdout, done.stdout[-4000:]
             assert client.get(url, timeout=5).status_code == 404
-        assert host.check_output("docker ps -aq --filter name=edge_stand_in") == "", "the temporary edge was not removed"
+        assert host.check_output("docker ps -aq --filter name=edge_stand_in") == "", (
+            "the temporary edge was not removed"
+        )
     finally:
         assert play(*ONE_EDGE).returncode == 0
     assert host.check_output(CREATED) == before

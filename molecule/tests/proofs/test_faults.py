@@ -13,12 +13,16 @@ from tests.support.waiting import wait_on_lab
 CRITICAL = 'ALERTS{alertstate="firing", severity="critical"}'
 
 
-@pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.alert or not fault.short], ids=lambda fault: fault.name)
+@pytest.mark.parametrize(
+    "fault", [fault for fault in FAULTS if fault.alert or not fault.short], ids=lambda fault: fault.name
+)
 def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
     """If the fault has no alert, only its suggested fix is tested."""
 
     def fires() -> bool:
-        return bool(fault.alert and query(lab, MONITORS[0], f'ALERTS{{alertname="{fault.alert}", alertstate="firing"}}'))
+        return bool(
+            fault.alert and query(lab, MONITORS[0], f'ALERTS{{alertname="{fault.alert}", alertstate="firing"}}')
+        )
 
     wait_until_ready(lab)
     wait_on_lab("no such alert", lambda: not fires(), 300)
@@ -38,7 +42,10 @@ def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
             fault.cleanup(lab)
     wait_on_lab("the alert ends", lambda: not fires(), 300)
     ended = time.monotonic()
-    print(f"{fault.name}: alert after {alerted - started:.0f} s, fixed {fixed - alerted:.0f} s later, ended after {ended - fixed:.0f} s")
+    print(
+        f"{fault.name}: alert after {alerted - started:.0f} s, fixed {fixed - alerted:.0f} s later, "
+        f"ended after {ended - fixed:.0f} s"
+    )
 
 
 def test_no_alert_fires_without_a_fault(lab):

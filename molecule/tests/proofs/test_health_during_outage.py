@@ -55,9 +55,16 @@ def test_health_reports_the_running_runbook_during_failover_and_failback(lab):
         stopping.set()
         watcher.join()
     durations = [took for took, _ in samples]
-    print(f"{len(samples)} answers, half of them within {statistics.median(durations):.1f} s, the slowest after {max(durations):.1f} s")
+    print(
+        f"{len(samples)} answers, half of them within {statistics.median(durations):.1f} s, "
+        f"the slowest after {max(durations):.1f} s"
+    )
     working = {
-        word for _, report in samples for one in report["findings"] if one["code"] == "RunbookAtWork" for word in one["what"].split()
+        word
+        for _, report in samples
+        for one in report["findings"]
+        if one["code"] == "RunbookAtWork"
+        for word in one["what"].split()
     }
     assert {"dr_failover", "dr_failback"} <= working, working
     assert statistics.median(durations) < WITHIN_SEC, "health must usually stay fast while a runbook runs"

@@ -21,7 +21,9 @@ GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"
 #: Stage -> a command that blocks until the switchover reaches that stage. It runs on a host of the target region.
 STAGES = {
     "fenced": f"grep -qx fenced < <(timeout 300 {GUARD} state 2>&1)",
-    "first worker created": "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create 2>&1)",
+    "first worker created": (
+        "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create 2>&1)"
+    ),
     "promoted": f"grep -qx REGION < <(timeout 300 {GUARD} region 2>&1)",
 }
 
@@ -60,7 +62,12 @@ def test_uninterrupted_switchover_loses_no_write(lab, applications, run):
 def test_killed_switchover_leaves_one_region_serving_and_can_be_finished(lab, applications, stage):
     since, (old, new) = time.time(), active_and_standby(lab)
     host, environment = lab.host(HOST[new]), USERS_ENVIRONMENT | ANSIBLE
-    command = ["ansible-playbook", "runbooks/dr_failback.yml", "-e", json.dumps({"to": new, "confirm": new, "reason": "a lost laptop"})]
+    command = [
+        "ansible-playbook",
+        "runbooks/dr_failback.yml",
+        "-e",
+        json.dumps({"to": new, "confirm": new, "reason": "a lost laptop"}),
+    ]
     with subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, start_new_session=True) as run:
         try:
             host.check_output("bash -c %s", STAGES[stage].replace("REGION", new))
@@ -74,7 +81,11 @@ def test_killed_switchover_leaves_one_region_serving_and_can_be_finished(lab, ap
     else:
         findings = json.loads(host.run("holdfast health --json").stdout)["findings"]
         [finish] = [finding["next"] for finding in findings if finding["code"] == "RunbookAtWork"]
-        succeeded(subprocess.run(["sh", "-c", f"{finish} -e confirm={old}"], cwd=ROOT, env=environment, capture_output=True, text=True))
+        succeeded(
+            subprocess.run(
+                ["sh", "-c", f"{finish} -e confirm={old}"], cwd=ROOT, env=environment, capture_output=True, text=True
+            )
+        )
     assert {node["link"] for node in region_status(lab, HOST[new])["peers"].values()} == {"up"}
     succeeded(play("playbooks/names.yml"))
     assert_served_without_loss(lab, applications, since)

@@ -1,4 +1,7 @@
-"""Wrong inventory values on a serving lab. Each is refused or stops at the first zone, and the other zones fail no request."""
+"""Wrong inventory values on a serving lab.
+
+Each is refused or stops at the first zone, and the other zones fail no request.
+"""
 
 import contextlib
 import json
@@ -25,7 +28,9 @@ TOO_SMALL = {"redis_node_maxmemory_bytes": 16 << 20, "redis_node_memory_limit_by
 
 
 def on(host, command):
-    return succeeded(subprocess.run(["docker", "exec", host, "sh", "-c", command], capture_output=True, text=True)).stdout.strip()
+    return succeeded(
+        subprocess.run(["docker", "exec", host, "sh", "-c", command], capture_output=True, text=True)
+    ).stdout.strip()
 
 
 def deployed(*hosts):
@@ -140,7 +145,9 @@ def test_a_repeated_run_stops_at_the_same_zone_and_the_suggested_command_repairs
         done = play(*EDGE, variables={"edge_bind_address": "127.0.0.1", "safeguards_wait_seconds": 10})
         assert stopped(done) == ([FIRST], {"health"})
     command = shlex.split(re.search(rf"holdfast-deploy (zones .*?{FIRST})", done.stdout)[1])
-    succeeded(subprocess.run([ROOT / "bin/holdfast-deploy", *command], env=USERS_ENVIRONMENT, capture_output=True, text=True))
+    succeeded(
+        subprocess.run([ROOT / "bin/holdfast-deploy", *command], env=USERS_ENVIRONMENT, capture_output=True, text=True)
+    )
     wait_until_ready(lab)
     assert on(FIRST, "ls /etc/holdfast/rollout") == ""
 

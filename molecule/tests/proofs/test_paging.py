@@ -23,7 +23,11 @@ def test_dead_node_sends_one_notification_with_a_runbook_link_and_then_resolves(
         alert = pager.latest("firing")["NodeDown"]
         assert alert["labels"]["node"] == "db_g2" and alert["annotations"]["first"]
         assert re.fullmatch(r"https://[\d.]+:9090/consoles/alerts\.html#NodeDown", alert["annotations"]["runbook_url"])
-        wait_on_lab("dependent alerts are inhibited", lambda: "CircuitBreakerOpen" in alerts(lab, MONITORS[0], "--inhibited"), 180)
+        wait_on_lab(
+            "dependent alerts are inhibited",
+            lambda: "CircuitBreakerOpen" in alerts(lab, MONITORS[0], "--inhibited"),
+            180,
+        )
     finally:
         host.check_output("docker start db_g2")
     wait_on_lab("the alert resolves", lambda: "NodeDown" in pager.latest("resolved"), 600)
@@ -49,5 +53,9 @@ def test_one_lost_monitor_is_reported_and_losing_both_stops_the_heartbeat(lab, p
 
 def test_each_monitor_sends_a_test_alert_through_each_receiver(pager):
     succeeded(play("playbooks/test_alert.yml", variables=pager.variables))
-    sent = {(name, alert["labels"]["region"]) for name, _, alert in pager.received if alert["labels"]["alertname"] == "TestAlert"}
+    sent = {
+        (name, alert["labels"]["region"])
+        for name, _, alert in pager.received
+        if alert["labels"]["alertname"] == "TestAlert"
+    }
     assert sorted(name for name, _ in sent) == ["critical", "critical", "warning", "warning"]

@@ -1,4 +1,7 @@
-"""A partitioned region is fenced over SSH and serves no clients. Failback then works, even after a name server rejects the DNS change."""
+"""A partitioned region is fenced over SSH and serves no clients.
+
+Failback then works, even after a name server rejects the DNS change.
+"""
 
 import json
 import re
@@ -22,7 +25,9 @@ def cut_off(lab):
     """Partition east from everything but SSH from the admin network, and fail over to west."""
     wait_until_ready(lab)
     lab.client().post(f"{lab.edges[0]['cp']}/write/parted", data="before", timeout=5).raise_for_status()
-    return measured_drill(lambda: runbook("dr_failover", to="west", drill=True, fault="partition"), lambda: switch_to(lab, "east"))
+    return measured_drill(
+        lambda: runbook("dr_failover", to="west", drill=True, fault="partition"), lambda: switch_to(lab, "east")
+    )
 
 
 def test_west_takes_over_from_a_region_that_is_cut_off(lab, cut_off):
@@ -38,7 +43,9 @@ def test_west_takes_over_from_a_region_that_is_cut_off(lab, cut_off):
 def test_the_recorded_time_of_the_fault_is_when_writes_stopped(cut_off):
     _, record = cut_off
     log = map(json.loads, max(EVIDENCE.glob("*-dr_failover/probe.jsonl")).read_text().splitlines())
-    acknowledged = sorted(datetime.fromisoformat(one["end"]) for one in log if (one.get("op"), one.get("outcome")) == ("write", "ok"))
+    acknowledged = sorted(
+        datetime.fromisoformat(one["end"]) for one in log if (one.get("op"), one.get("outcome")) == ("write", "ok")
+    )
     stopped, _ = max(pairwise(acknowledged), key=lambda gap: gap[1] - gap[0])
     assert -1 < (stopped - datetime.fromisoformat(record["fault"]["at"])).total_seconds() < 5
 
@@ -55,7 +62,10 @@ def test_partitioned_region_is_fenced_and_its_edges_are_stopped(lab, cut_off):
 
 @pytest.fixture(scope="module")
 def refused(lab, cut_off):
-    """Attempt a failback while one name server stores a higher epoch. Returns (process, record, that server's previous state)."""
+    """Attempt a failback while one name server stores a higher epoch.
+
+    Returns (process, record, that server's previous state).
+    """
     server = lab.host("lab-ops1")
     state = json.loads(server.check_output(f"cat {STATE}"))
     server.check_output(f"""echo '{json.dumps({"region": "west", "epoch": 1000})}' > {STATE}""")
@@ -80,7 +90,9 @@ def test_failback_succeeds_with_the_suggested_dns_epoch(lab, refused):
     succeeded(play("playbooks/names.yml", "--limit", "lab-ops1"))
     succeeded(play("playbooks/names.yml"))
     # Pass the epoch as a string, exactly as the suggested command does.
-    done, record = runbook("dr_failback", "-e", f"dns_failover_epoch={number}", to="east", confirm="east", replay="none")
+    done, record = runbook(
+        "dr_failback", "-e", f"dns_failover_epoch={number}", to="east", confirm="east", replay="none"
+    )
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
     wait_until_ready(lab)
     assert lab.client("read").get(f"{lab.edges[0]['cp']}/read/parted", timeout=5).json()["value"] == "before"
@@ -89,7 +101,10 @@ def test_failback_succeeds_with_the_suggested_dns_epoch(lab, refused):
 
 
 def test_dns_epoch_can_be_reset_to_the_regions_epoch(lab, refused):
-    """Follows the README of role dns_failover. Without the reset, every later failover would need dns_failover_epoch."""
+    """Follows the README of role dns_failover.
+
+    Without the reset, every later failover would need dns_failover_epoch.
+    """
     epoch = region_status(lab, "lab-a1")["epoch"]
     for name in NAME_SERVERS:
         lab.host(name).check_output("systemctl stop gdnsd")

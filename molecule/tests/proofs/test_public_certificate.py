@@ -25,7 +25,12 @@ from tests.support.programs import succeeded
 from tests.support.waiting import wait_on_lab
 
 PORT, ADMIN_PORT, NAMES = 14000, 15000, ("cp.holdfast.test", "ap.holdfast.test")
-PLAYBOOKS = (["playbooks/hosts.yml"], ["playbooks/zones.yml", "--tags", "edge"], ["playbooks/names.yml"], ["playbooks/monitoring.yml"])
+PLAYBOOKS = (
+    ["playbooks/hosts.yml"],
+    ["playbooks/zones.yml", "--tags", "edge"],
+    ["playbooks/names.yml"],
+    ["playbooks/monitoring.yml"],
+)
 
 
 def deploy(variables: dict) -> str:
@@ -40,17 +45,26 @@ def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
     address = name_server.rpartition(".")[0] + ".1"
     (place / "server.pem").write_text("".join(map(pem, authority.issue([address]))))
     settings = {"listenAddress": f"{address}:{PORT}", "managementListenAddress": f"{address}:{ADMIN_PORT}"}
-    (place / "pebble.json").write_text(json.dumps({"pebble": settings | dict.fromkeys(("certificate", "privateKey"), "server.pem")}))
+    (place / "pebble.json").write_text(
+        json.dumps({"pebble": settings | dict.fromkeys(("certificate", "privateKey"), "server.pem")})
+    )
     command = [ROOT / ".venv/bin/pebble", "-config", "pebble.json", "-dnsserver", f"{name_server}:53"]
-    with subprocess.Popen(command, cwd=place, env=os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}) as process:
+    with subprocess.Popen(
+        command, cwd=place, env=os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
+    ) as process:
         try:
             wait_on_lab("pebble listens", lambda: listens(ADMIN_PORT, address), 30)
             tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=pem(authority.certificate)))
-            root = urllib.request.build_opener(tls, urllib.request.ProxyHandler({})).open(f"https://{address}:{ADMIN_PORT}/roots/0").read()
+            root = (
+                urllib.request.build_opener(tls, urllib.request.ProxyHandler({}))
+                .open(f"https://{address}:{ADMIN_PORT}/roots/0")
+                .read()
+            )
             own = "".join(path.read_text() for path in ROOT.glob(".lab/extra_ca.pem"))
             (place / "extra.pem").write_text(root.decode() + pem(authority.certificate) + own)
             variables = {"acme_directory_url": f"https://{address}:{PORT}/dir", "acme_accepts_terms": True}
-            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # left by an earlier test run
+            # left by an earlier test run
+            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")
             yield root.decode(), variables | {"extra_ca_certificates": str(place / "extra.pem")}
         finally:
             process.terminate()
@@ -82,7 +96,11 @@ def test_clients_need_no_private_ca(lab, pebble):
             print(orderer.check_output("journalctl -u holdfast-acme -n 40 --no-pager"))
         wait_on_lab("every edge has it", lambda: trusting(lab, root) == list("abcd"), 400)
     assert set(re.findall(r"changed=(\d+)", deploy(variables))) == {"0"}
-    wait_on_lab("it is monitored", lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4, 120)
+    wait_on_lab(
+        "it is monitored",
+        lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4,
+        120,
+    )
 
 
 def test_runbooks_trust_the_acme_certificate_and_rotation_keeps_it(lab, pebble):

@@ -47,7 +47,9 @@ def reboot():
 
 
 def test_a_reboot_fails_no_request_and_starts_only_what_was_running(lab, tmp_path):
-    listing = "docker inspect --format '{{.Name}} {{.State.Running}} {{.HostConfig.RestartPolicy.Name}}' $(docker ps -aq)"
+    listing = (
+        "docker inspect --format '{{.Name}} {{.State.Running}} {{.HostConfig.RestartPolicy.Name}}' $(docker ps -aq)"
+    )
     wait_until_ready(lab)
     on(HOST, "docker stop app_ap_2")
     before = on(HOST, listing)
@@ -99,7 +101,9 @@ def test_instances_outlast_nodes_that_start_late(lab):
     finally:
         in_all_zones("docker start NODE")
     probe = r"exec 3<>/dev/tcp/127.0.0.1/8000 && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3"
-    wait_on_lab("the instance is ready", lambda: " 200 " in on(HOST, f'docker exec app_cp_1 bash -c "{probe}" || true'), 120)
+    wait_on_lab(
+        "the instance is ready", lambda: " 200 " in on(HOST, f'docker exec app_cp_1 bash -c "{probe}" || true'), 120
+    )
     wait_until_ready(lab)
 
 
@@ -110,7 +114,9 @@ def start_time_server():
     on(HOST, "echo DAEMON_OPTS=-x > /etc/default/chrony")
     on(HOST, "echo 'server 127.0.0.2 port 1123 minpoll -2 maxpoll -2' > /etc/chrony/chrony.conf")
     on(HOST, "systemctl unmask chrony && systemctl enable chrony")
-    server = "chronyd -x 'port 1123' 'local stratum 1' 'allow 127' 'cmdport 0' 'bindcmdaddress /' 'pidfile /run/source.pid'"
+    server = (
+        "chronyd -x 'port 1123' 'local stratum 1' 'allow 127' 'cmdport 0' 'bindcmdaddress /' 'pidfile /run/source.pid'"
+    )
     yield lambda: on(HOST, server)
     on(HOST, f"{APT} purge chrony")
 

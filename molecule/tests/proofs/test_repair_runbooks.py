@@ -1,4 +1,6 @@
-"""Repair runbooks on the lab: inconsistent data, slow components, no active region, and permanently lost hosts and nodes."""
+"""Repair runbooks on the lab: inconsistent data, slow components, no active region, and permanently lost hosts and
+nodes.
+"""
 
 import json
 import subprocess
@@ -47,7 +49,9 @@ def test_heal_data_repairs_inconsistent_keys(lab):
     key, client = f"differs-{uuid.uuid4()}", lab.client()
     for mode in ("cp", "ap"):
         client.post(f"{lab.edges[0][mode]}/write/{key}", data="right", timeout=5).raise_for_status()
-    wait_on_lab("each node has both", lambda: all(redis(lab, name, f"exists cp:{key} ap:{key}") == "2" for name in EAST), 30)
+    wait_on_lab(
+        "each node has both", lambda: all(redis(lab, name, f"exists cp:{key} ap:{key}") == "2" for name in EAST), 30
+    )
     redis(lab, "lab-b1", f"hset ap:{key} v wrong")
     redis(lab, "lab-c1", f"del cp:{key}")
     compare = lab.host("lab-a1")
@@ -76,8 +80,16 @@ def test_find_slow_distinguishes_a_slow_disk_from_a_slow_link(lab, part):
     wait_until_ready(lab)
     host = lab.host("lab-b1")
     slow, undo, found = {
-        "disk": (script_command("slow_disk.sh", 5), script_command("slow_disk.sh", 0), "The disk of lab-b1/db_g2 is slow"),
-        "link": (SLOW_LINK % lab.hosts["lab-c1"]["address"], "nft delete table inet slow", "The network lab-b1 - lab-c1 is slow"),
+        "disk": (
+            script_command("slow_disk.sh", 5),
+            script_command("slow_disk.sh", 0),
+            "The disk of lab-b1/db_g2 is slow",
+        ),
+        "link": (
+            SLOW_LINK % lab.hosts["lab-c1"]["address"],
+            "nft delete table inet slow",
+            "The network lab-b1 - lab-c1 is slow",
+        ),
     }[part]
     host.check_output(slow)
     try:

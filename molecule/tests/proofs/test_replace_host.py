@@ -41,7 +41,10 @@ def key(lab) -> str:
 def test_replacing_a_zone_host_fails_no_request(lab, tmp_path, key):
     with measured(lab, tmp_path):
         assert "is drained" in replace(lab)
-        assert lab.host(HOST).check_output("docker ps --quiet --filter name=^app_ --filter name=^db_ --filter name=^edge$") == ""
+        assert (
+            lab.host(HOST).check_output("docker ps --quiet --filter name=^app_ --filter name=^db_ --filter name=^edge$")
+            == ""
+        )
         empty(HOST)
         replace(lab)
     wait_until_ready(lab)
@@ -69,7 +72,10 @@ def test_replaced_standby_host_replicates_again(lab, tmp_path, key):
     with measured(lab, tmp_path):
         replace(lab, "lab-dr1")
     assert {(one["role"], one["link"]) for one in region_status(lab, OTHER)["peers"].values()} == {("replica", "up")}
-    values = [lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v") for number in (1, 2, 3)]
+    values = [
+        lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v")
+        for number in (1, 2, 3)
+    ]
     assert values.count("kept") >= 2
 
 

@@ -1,6 +1,7 @@
 """runbooks/restore_node.yml restores a node that lost its data, while clients use every edge.
 
-Acknowledged writes are read back through another edge afterwards. The node's guard is polled throughout, to see when it votes.
+Acknowledged writes are read back through another edge afterwards. The node's guard is polled throughout, to see when it
+votes.
 """
 
 import contextlib
@@ -70,7 +71,10 @@ class Writers:
 
 @contextlib.contextmanager
 def writing(lab) -> Iterator[Writers]:
-    """Write through every edge in both modes during the block. Up to 5% of writes may fail, as some are in flight when the node stops."""
+    """Write through every edge in both modes during the block.
+
+    Up to 5% of writes may fail, as some are in flight when the node stops.
+    """
     wait_until_ready(lab)
     writers = Writers(lab)
     for writer in writers.all:
@@ -84,7 +88,15 @@ def writing(lab) -> Iterator[Writers]:
         for writer in writers.all:
             writer.join(timeout=30)
     for writer in writers.all:
-        print(writer.edge["zone"], writer.mode, len(writer.acknowledged), "acknowledged,", len(writer.failed), "failed", writer.failed[:2])
+        print(
+            writer.edge["zone"],
+            writer.mode,
+            len(writer.acknowledged),
+            "acknowledged,",
+            len(writer.failed),
+            "failed",
+            writer.failed[:2],
+        )
         assert len(writer.acknowledged) > 50 and len(writer.failed) <= len(writer.acknowledged) // 20
 
 
@@ -92,7 +104,9 @@ def writing(lab) -> Iterator[Writers]:
 def guard_states(host) -> Iterator[list[str]]:
     """Record the node's guard states during the block, without consecutive duplicates. The list is filled on exit."""
     states: list[str] = []
-    host.check_output(f"touch /run/looking && (nohup setsid {script_command('poll_guard.sh')} > /dev/null 2>&1 < /dev/null &)")
+    host.check_output(
+        f"touch /run/looking && (nohup setsid {script_command('poll_guard.sh')} > /dev/null 2>&1 < /dev/null &)"
+    )
     try:
         time.sleep(1)
         yield states
@@ -142,7 +156,11 @@ def test_a_lost_node_comes_back_from_its_newest_backup_and_no_acknowledged_write
         time.sleep(2)
     assert record["facts"]["restored"]["source"] == "host" and record["facts"]["restored"]["bytes"] > 0
     print(states)
-    assert states[0] == "member" and [one for one in states if one in ("recovering", "member")] == ["member", "recovering", "member"]
+    assert states[0] == "member" and [one for one in states if one in ("recovering", "member")] == [
+        "member",
+        "recovering",
+        "member",
+    ]
     assert writers.lost((lost_at - 1, stopped_at)) == []
     assert state(lab) == "member" and [name for name in data_directories(host) if ".before-" in name] == []
 
@@ -220,7 +238,8 @@ def test_invalid_restore_is_refused_before_any_change(host, arguments, message):
     before = host_state(host)
     done, record = runbook("restore_node", **NODE | arguments)
     assert done.returncode != 0 and message in " ".join(done.stdout.split()), done.stdout[-3000:]
-    assert record.get("verdict", "failed") == "failed" and host_state(host) == before  # a wrong argument is refused before a record exists
+    # a wrong argument is refused before a record exists
+    assert record.get("verdict", "failed") == "failed" and host_state(host) == before
 
 
 def test_a_wrong_password_of_the_repository_is_refused(host):
@@ -230,7 +249,9 @@ def test_a_wrong_password_of_the_repository_is_refused(host):
         done, _ = runbook("restore_node", to="newest", restore_from="repository", **NODE)
     finally:
         host.check_output(f"mv /run/password {ACCESS}/password")
-    assert done.returncode != 0 and "the repository's password on this host is wrong" in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert done.returncode != 0 and "the repository's password on this host is wrong" in " ".join(
+        done.stdout.split()
+    ), done.stdout[-3000:]
     assert host_state(host) == before
 
 
@@ -238,13 +259,16 @@ def test_concurrent_restore_of_the_same_node_is_refused(host):
     host.check_output(f"mkdir -p {DATA}/.restore && touch {DATA}/.restore/.db_g1.restore.lock")
     before = host_state(host)
     host.check_output(
-        f"(nohup flock --no-fork {DATA}/.restore/.db_g1.restore.lock sleep 300 > /dev/null 2>&1 < /dev/null & echo $! > /run/restoring)"
+        f"(nohup flock --no-fork {DATA}/.restore/.db_g1.restore.lock sleep 300 > /dev/null 2>&1 < /dev/null & echo $! "
+        "> /run/restoring)"
     )
     try:
         done, _ = runbook("restore_node", to="newest", **NODE)
     finally:
         host.check_output(f"kill $(cat /run/restoring) && rm {DATA}/.restore/.db_g1.restore.lock")
-    assert done.returncode != 0 and "another restore of db_g1 is running" in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert done.returncode != 0 and "another restore of db_g1 is running" in " ".join(done.stdout.split()), done.stdout[
+        -3000:
+    ]
     assert host_state(host) == before.replace("\n.db_g1.restore.lock", "")
 
 
@@ -257,13 +281,15 @@ def test_restore_is_refused_if_the_other_nodes_have_no_quorum(lab, host):
         other.check_output("docker start db_g2")
     assert done.returncode != 0 and "Without db_g1 the region has no quorum" in " ".join(done.stdout.split())
     assert host_state(host) == before
-    wait_on_lab("db_g2 votes again", lambda: region_status(lab, "lab-c1")["nodes"]["db_g2"].get("state") == "member", 60)
+    wait_on_lab(
+        "db_g2 votes again", lambda: region_status(lab, "lab-c1")["nodes"]["db_g2"].get("state") == "member", 60
+    )
 
 
 def test_region_is_healthy_after_all_restores(lab, backed_up):
     """Every node votes in the same membership epoch, and every zone serves both modes."""
     wait_until_ready(lab)
     nodes = region_status(lab, "lab-b1")["nodes"]
-    assert {node["state"] for node in nodes.values()} == {"member"} and len({node["membership_epoch"] for node in nodes.values()}) == 1, (
-        json.dumps(nodes)
-    )
+    assert {node["state"] for node in nodes.values()} == {"member"} and len(
+        {node["membership_epoch"] for node in nodes.values()}
+    ) == 1, json.dumps(nodes)

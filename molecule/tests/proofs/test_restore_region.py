@@ -1,4 +1,5 @@
-"""Point-in-time restores on the lab: of the active region (restore_region.yml, with undo) and of single keys (restore_key.yml).
+"""Point-in-time restores on the lab: of the active region (restore_region.yml, with undo) and of single keys
+(restore_key.yml).
 
 The active region is read through every edge, and the standby directly from its nodes.
 """
@@ -47,7 +48,10 @@ def read(lab, key: str) -> set[str]:
 
 @pytest.fixture(scope="module")
 def restore_point(lab):
-    """Write a key twice, and yield the key and a time between the writes. Every node has backups from before and after that time."""
+    """Write a key twice, and yield the key and a time between the writes.
+
+    Every node has backups from before and after that time.
+    """
     write_and_back_up(lab)
     key = f"restored-{uuid.uuid4()}"
     write(lab, key, "first")
@@ -67,9 +71,14 @@ def restore_point(lab):
 def region_state(lab) -> dict[str, str]:
     """State that a refused run must not change: data directories, container start times and guards."""
     since = "docker ps --quiet | xargs docker inspect --format '{{.Name}} {{.State.StartedAt}}' | sort"
-    hosts = {name: lab.host(name).check_output(f"ls -A {DATA} /etc/holdfast/restored 2> /dev/null; {since}") for name in EAST}
+    hosts = {
+        name: lab.host(name).check_output(f"ls -A {DATA} /etc/holdfast/restored 2> /dev/null; {since}") for name in EAST
+    }
     status = region_status(lab, "lab-a1")["nodes"]
-    guards = {n: {k: node.get(k) for k in ("state", "region_epoch", "membership_epoch", "incarnation")} for n, node in status.items()}
+    guards = {
+        n: {k: node.get(k) for k in ("state", "region_epoch", "membership_epoch", "incarnation")}
+        for n, node in status.items()
+    }
     return hosts | {"guards": json.dumps(guards)}
 
 
@@ -89,7 +98,8 @@ def test_invalid_restore_is_refused_before_any_change(lab, restore_point, argume
     before = region_state(lab)
     done, record = runbook("restore_region", confirm="east", **arguments)
     assert done.returncode != 0 and message in " ".join(done.stdout.split()), done.stdout[-3000:]
-    assert record.get("verdict", "failed") == "failed" and region_state(lab) == before  # a wrong argument is refused before a record exists
+    # a wrong argument is refused before a record exists
+    assert record.get("verdict", "failed") == "failed" and region_state(lab) == before
 
 
 def test_plan_shows_the_data_loss_and_a_wrong_confirmation_aborts(lab, restore_point):
@@ -120,7 +130,9 @@ def test_restore_key_previews_old_values_and_restores_them_as_ordinary_writes(la
     assert done.returncode == 0, done.stdout[-4000:]
     client = lab.client()
     assert client.get(f"{lab.edges[1]['cp']}/read/{key}", timeout=10).json()["value"] == "first"
-    assert client.get(f"{lab.edges[1]['ap']}/read/{key}", timeout=10).json()["value"] == "second", "the other mode must not change"
+    assert client.get(f"{lab.edges[1]['ap']}/read/{key}", timeout=10).json()["value"] == "second", (
+        "the other mode must not change"
+    )
     assert read(lab, f"{key}-new") == {"second"}, "keys created later must be kept"
     client.post(f"{lab.edges[0]['cp']}/write/{key}", data="second", timeout=10).raise_for_status()
     done, _ = runbook("restore_key", face="cp", prefix="", to=to)
@@ -145,7 +157,9 @@ def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_poin
     assert all(node["region_epoch"] == plan["adopt"] for node in (status["nodes"] | status["peers"]).values())
     standby = lab.host("lab-dr1")
     for node in ("db_g1", "db_g2", "db_g3"):
-        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", "the standby was not restored"
+        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", (
+            "the standby was not restored"
+        )
     before = [name for name in lab.host("lab-a1").check_output(f"ls -A {DATA}").split() if ".before-" in name]
     run = plan["run"]
     assert f"db_g1.before-{run}" in before
@@ -153,11 +167,15 @@ def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_poin
     done, record = runbook("restore_region", undo=run, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)
-    wait_on_lab("the undone writes are back", lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"}, 60)
+    wait_on_lab(
+        "the undone writes are back", lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"}, 60
+    )
     assert all(write(lab, key, "fourth")[mode] > later[mode] for mode in later)
 
 
 def test_region_is_healthy_after_all_restores(lab, restore_point):
     wait_until_ready(lab)
-    wait_on_lab("settled", lambda: {n["state"] for n in region_status(lab, "lab-a1")["nodes"].values()} == {"member"}, 120)
+    wait_on_lab(
+        "settled", lambda: {n["state"] for n in region_status(lab, "lab-a1")["nodes"].values()} == {"member"}, 120
+    )
     assert {p["link"] for p in region_status(lab, "lab-a1")["peers"].values()} == {"up"}

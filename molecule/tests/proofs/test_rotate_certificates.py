@@ -1,4 +1,7 @@
-"""Rotates the leaf certificates and then the CA under load. Checks the served certificates, and whether the old CA is still trusted."""
+"""Rotates the leaf certificates and then the CA under load.
+
+Checks the served certificates, and whether the old CA is still trusted.
+"""
 
 import shutil
 import socket
@@ -11,7 +14,13 @@ from tests.support.lab.backed_up import back_up, with_nodes
 from tests.support.lab.rotations import killed, load, refused, runbook
 from tests.support.lab.watched import no_new_alerts
 
-PORTS = {"lab-a1": [5001, 5002], "lab-b1": [5001, 5002], "lab-c1": [5001, 5002], "lab-dr1": [5001, 5002], "lab-ops1": [5000]}
+PORTS = {
+    "lab-a1": [5001, 5002],
+    "lab-b1": [5001, 5002],
+    "lab-c1": [5001, 5002],
+    "lab-dr1": [5001, 5002],
+    "lab-ops1": [5000],
+}
 NODES = {"lab-a1": [6379], "lab-b1": [6379], "lab-c1": [6379], "lab-dr1": [6379, 6380, 6381]}
 CLIENT = "/etc/holdfast/tls/redis_node"
 
@@ -33,20 +42,28 @@ def trusted(lab, host: str, port: int, ca_file: str) -> str:
 
 
 def nodes(lab) -> dict[str, str]:
-    """Return each node's certificate serial number. Connects from another zone's host, because the firewall blocks the control machine."""
+    """Return each node's certificate serial number.
+
+    Connects from another zone's host, because the firewall blocks the control machine.
+    """
     seen = {}
     for host, ports in NODES.items():
         other = next(name for name in NODES if name != host)
         for port in ports:
             command = (
-                f"openssl s_client -connect {lab.hosts[host]['address']}:{port} < /dev/null 2> /dev/null | openssl x509 -noout -serial"
+                f"openssl s_client -connect {lab.hosts[host]['address']}:{port} < /dev/null 2> /dev/null | openssl "
+                "x509 -noout -serial"
             )
             seen[f"{host}:{port}"] = lab.host(other).check_output(command).strip().partition("=")[2]
     return seen
 
 
 def serials(lab, ca_file: str | None = None) -> dict[str, str]:
-    return {f"{host}:{port}": trusted(lab, host, port, ca_file or lab.ca_file) for host, ports in PORTS.items() for port in ports}
+    return {
+        f"{host}:{port}": trusted(lab, host, port, ca_file or lab.ca_file)
+        for host, ports in PORTS.items()
+        for port in ports
+    }
 
 
 def all_serials(lab) -> dict[str, str]:
@@ -82,13 +99,18 @@ def old_ca(lab, tmp_path_factory) -> Path:
 
 
 def ping_with_old_certificate(lab, old: Path) -> str:
-    """Send PING to a node from another host with the old client certificate. NOAUTH in the result means that TLS accepted it."""
+    """Send PING to a node from another host with the old client certificate.
+
+    NOAUTH in the result means that TLS accepted it.
+    """
     host, address = lab.host("lab-b1"), lab.hosts["lab-a1"]["address"]
     host.check_output("install -d -m 700 /run/old")
     for name in ("tls.crt", "tls.key"):
         host.check_output(f"cat > /run/old/{name} <<'END'\n{(old / name).read_text()}\nEND")
     certificate = "-cert /run/old/tls.crt -key /run/old/tls.key"
-    done = host.run(f"(printf 'PING\\r\\n'; sleep 1) | timeout 5 openssl s_client -quiet {certificate} -connect {address}:6379")
+    done = host.run(
+        f"(printf 'PING\\r\\n'; sleep 1) | timeout 5 openssl s_client -quiet {certificate} -connect {address}:6379"
+    )
     host.check_output("rm -r /run/old")
     return done.stdout + done.stderr
 
@@ -111,11 +133,15 @@ def test_use_stage_signs_with_the_new_ca(lab, old_ca):
     """The run is killed partway and resumed. Afterwards, clients that trust only the old CA can no longer connect."""
     before = all_serials(lab)
     with load(lab):
-        killed("rotate_certificates", at="Switch to the new keys and certificates", renew="ca", stage="use", confirm="use")
+        killed(
+            "rotate_certificates", at="Switch to the new keys and certificates", renew="ca", stage="use", confirm="use"
+        )
         runbook("rotate_certificates", renew="ca", stage="use", confirm="use")
     assert renewed(before, all_serials(lab))
     assert set(serials(lab, str(old_ca / "ca.pem")).values()) == {""}
-    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), "client certificates from the old CA must still be accepted"
+    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), (
+        "client certificates from the old CA must still be accepted"
+    )
 
 
 def test_drop_stage_rejects_the_old_ca(lab, old_ca):
@@ -123,7 +149,10 @@ def test_drop_stage_rejects_the_old_ca(lab, old_ca):
     with load(lab):
         runbook("rotate_certificates", renew="ca", stage="drop", confirm="drop")
     assert all_serials(lab) == before
-    assert Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 1 and not (Path(lab.ca_file).parent / "rotation").exists()
+    assert (
+        Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 1
+        and not (Path(lab.ca_file).parent / "rotation").exists()
+    )
     output = ping_with_old_certificate(lab, old_ca)
     assert "NOAUTH" not in output and "unknown ca" in output, output
 

@@ -28,7 +28,10 @@ class OldSecrets:
         return vault()[f"vault_{name}"]
 
     def redis(self, host_name: str, user: str, password: str) -> str:
-        """The reply of the host's nodes to AUTH. redis-cli runs in each node's container, and reads the password from stdin."""
+        """The reply of the host's nodes to AUTH.
+
+        redis-cli runs in each node's container, and reads the password from stdin.
+        """
         host, answers = self.lab.host(host_name), set()
         for node in host.check_output("docker ps --format '{{.Names}}' --filter name=^db_g").split():
             done = host.run(f"printf 'auth {user} %s\\n' '{password}' | docker exec --interactive {node} redis-cli")
@@ -39,7 +42,9 @@ class OldSecrets:
         """Try each old secret everywhere, and return the distinct responses by kind of secret."""
         ops = self.lab.hosts["lab-ops1"]["address"]
         hosts = [*self.lab.serving, "lab-dr1"]
-        reads = [(edge[mode], token) for edge in self.lab.edges for mode in ("cp", "ap") for token in self.tokens.values()]
+        reads = [
+            (edge[mode], token) for edge in self.lab.edges for mode in ("cp", "ap") for token in self.tokens.values()
+        ]
         sessions = [
             requests.get(
                 f"{edge['ap']}/read/rotation",
@@ -53,7 +58,10 @@ class OldSecrets:
             "token": {self._status(url, token) for url, token in reads},
             "registry": {
                 requests.get(
-                    f"https://{ops}:5000/v2/", auth=("holdfast", self.secrets["registry_password"]), verify=self.lab.ca_file, timeout=5
+                    f"https://{ops}:5000/v2/",
+                    auth=("holdfast", self.secrets["registry_password"]),
+                    verify=self.lab.ca_file,
+                    timeout=5,
                 ).status_code
             },
             "session": {response.get("read_your_writes", True) for response in sessions},
@@ -61,7 +69,9 @@ class OldSecrets:
         }
 
     def _status(self, url: str, token: str) -> int:
-        response = requests.get(f"{url}/read/rotation", headers={"Authorization": f"Bearer {token}"}, verify=self.lab.ca_file, timeout=5)
+        response = requests.get(
+            f"{url}/read/rotation", headers={"Authorization": f"Bearer {token}"}, verify=self.lab.ca_file, timeout=5
+        )
         return response.status_code
 
 
@@ -70,7 +80,14 @@ def old(lab, registry) -> OldSecrets:
     return OldSecrets(lab)
 
 
-ALL_ACCEPTED = {"token": {200}, "registry": {200}, "session": {True}, "service": {"OK"}, "operator": {"OK"}, "replica": {"OK"}}
+ALL_ACCEPTED = {
+    "token": {200},
+    "registry": {200},
+    "session": {True},
+    "service": {"OK"},
+    "operator": {"OK"},
+    "replica": {"OK"},
+}
 
 
 def test_drop_stage_is_refused_before_use(old):
@@ -87,7 +104,9 @@ def test_new_secrets_are_used_and_old_ones_accepted(lab, old):
         runbook("rotate_secrets", stage="use", confirm="use")
     for name in [*USERS.values(), "registry_password", "app_secret_key"]:
         assert old.current(name) != old.secrets[name]
-    assert old.current("app_secret_key") == begun["vault_app_secret_key_previous"], "the killed run's values must be reused"
+    assert old.current("app_secret_key") == begun["vault_app_secret_key_previous"], (
+        "the killed run's values must be reused"
+    )
     assert {lab.token(role) for role in old.tokens}.isdisjoint(old.tokens.values())
     assert old.responses() == ALL_ACCEPTED | {"registry": {401}}
 
@@ -99,7 +118,11 @@ def test_completed_stage_cannot_be_repeated(old):
 def test_old_secrets_are_refused_after_the_drop_stage(lab, old):
     with load(lab), no_new_alerts(lab):
         output = runbook("rotate_secrets", stage="drop", confirm="drop")
-    assert not [secret for secret in [*old.secrets.values(), *old.tokens.values(), old.current("app_secret_key")] if secret in output]
+    assert not [
+        secret
+        for secret in [*old.secrets.values(), *old.tokens.values(), old.current("app_secret_key")]
+        if secret in output
+    ]
     assert old.responses() == {"token": {401}, "registry": {401}, "session": {False}, "service": {"WRONGPASS"}} | {
         user: {"WRONGPASS"} for user in ("operator", "replica")
     }

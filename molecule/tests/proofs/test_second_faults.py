@@ -1,6 +1,7 @@
 """Runs the disaster runbooks with an additional fault in the surviving region, east. Needs a lab with a witness.
 
-Each dry run must pass, or refuse and suggest an argument or command that makes it pass. Output lines starting with RESULT say which.
+Each dry run must pass, or refuse and suggest an argument or command that makes it pass. Output lines starting with
+RESULT say which.
 """
 
 import re
@@ -28,7 +29,10 @@ def containers(host, names):
 
 
 def silent(host):
-    """A fault that drops all of the host's inbound packets. `docker pause` would leave its nested containers running."""
+    """A fault that drops all of the host's inbound packets.
+
+    `docker pause` would leave its nested containers running.
+    """
     rules = "table inet silent { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }"
     return None, f"docker exec {host} nft -- {rules}", f"docker exec {host} nft delete table inet silent"
 
@@ -64,18 +68,27 @@ each_fault = pytest.mark.parametrize("faults", [HARMLESS, "frozen_instance opera
 @contextmanager
 def broken(lab, faults):
     def run(host, command):
-        return lab.host(host).check_output(command) if host else subprocess.run(command.split(), check=True, capture_output=True)
+        return (
+            lab.host(host).check_output(command)
+            if host
+            else subprocess.run(command.split(), check=True, capture_output=True)
+        )
 
     with ExitStack() as repairs:
         for host, inject, repair in map(FAULTS.get, faults.split()):
             run(host, inject)
             repairs.callback(run, host, repair)
         yield
-    wait_on_lab("all nodes answer", lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()), 60)
+    wait_on_lab(
+        "all nodes answer", lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()), 60
+    )
 
 
 def passed(done):
-    """Whether the runbook passed. Exit code 4 is allowed, because Ansible returns it when an unreachable host was skipped."""
+    """Whether the runbook passed.
+
+    Exit code 4 is allowed, because Ansible returns it when an unreachable host was skipped.
+    """
     return done.returncode in (0, 4) and re.search("Verdict: +(dry run )?passed", done.stdout)
 
 
@@ -91,7 +104,8 @@ def gets_through(lab, faults, name, *options, **arguments):
         else:
             advice = "docker start db_g1"
             assert advice in output, done.stdout[-3000:]
-            if faults == "host":  # refusing is correct: with one host down, restoring a second node would leave no quorum
+            # refusing is correct: with one host down, restoring a second node would leave no quorum
+            if faults == "host":
                 return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
             lab.host(FIRST).check_output(advice)
             wait_on_lab("the node votes", lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"), 60)
@@ -117,13 +131,16 @@ def test_health_and_restores_work_despite_a_second_fault(lab, restore_point, fau
         report = play("playbooks/health.yml")
         assert report.returncode in (0, 2) and "east is active" in report.stdout, report.stdout
         gets_through(lab, faults, "restore_region", "--check", to=restore_point)
-        gets_through(lab, faults, "restore_key", to=restore_point, mode="cp", key="second-fault")  # read-only, so it needs no --check
+        # read-only, so it needs no --check
+        gets_through(lab, faults, "restore_key", to=restore_point, mode="cp", key="second-fault")
         gets_through(lab, faults, "restore_node", "--check", to="newest", host="lab-c1", node="db_g3")
 
 
 @pytest.fixture(scope="module")
 def fenced(lab):
-    lab.host(FIRST).check_output(f"holdfast region fence --epoch {region_status(lab, FIRST)['epoch'] + 1} --reason test")
+    lab.host(FIRST).check_output(
+        f"holdfast region fence --epoch {region_status(lab, FIRST)['epoch'] + 1} --reason test"
+    )
 
 
 @each_fault
@@ -152,7 +169,8 @@ def test_failover_dry_run_passes_despite_a_second_fault(lab, west_is_active, fau
 
 def test_failover_succeeds_despite_other_faults(lab, west_is_active):
     with broken(lab, faults := "docker monitor registry witness"):
-        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # gdnsd misses the failover, so it cannot restart until names.yml has run
+        # gdnsd misses the failover, so it cannot restart until names.yml has run
+        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")
         lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
         gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
     succeeded(play("playbooks/names.yml"))

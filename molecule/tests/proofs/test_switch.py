@@ -24,7 +24,8 @@ from tests.support.programs import succeeded
 from tests.support.releases import export
 from tests.support.waiting import wait_on_lab
 
-#: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions and tokens.
+#: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions
+#: and tokens.
 RELEASED = "f06a5c5"
 WANTED = {"backup_wanted": True}  # backups are disabled by default in that release's lab
 
@@ -38,7 +39,14 @@ class Released(Lab):
 
     def old_play(self, playbook: str, variables: dict[str, object]) -> None:
         """Run a playbook of the released version with its own Ansible."""
-        command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
+        command = [
+            self.root / ".venv/bin/ansible-playbook",
+            playbook,
+            "-i",
+            "inventories/lab",
+            "-e",
+            json.dumps(variables),
+        ]
         succeeded(subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
 
     def new_play(self, playbook: str, **variables: object) -> str:
@@ -56,7 +64,11 @@ def released(tmp_path_factory):
         return
     export(RELEASED, root)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-    succeeded(subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
+    succeeded(
+        subprocess.run(
+            [sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True
+        )
+    )
     yield Released(root)
     if not kept:
         subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
@@ -78,7 +90,9 @@ class TestSwitch:
         """The data formats in use by the app instances and replicators of both regions."""
         command = "docker ps -q --filter name=^app_ | xargs docker inspect --format '{{json .Config.Env}}'"
         return {
-            2 if "DATA_FORMAT=2" in line else 1 for name in with_nodes(lab) for line in lab.host(name).check_output(command).splitlines()
+            2 if "DATA_FORMAT=2" in line else 1
+            for name in with_nodes(lab)
+            for line in lab.host(name).check_output(command).splitlines()
         }
 
     def refused(self, lab, playbook: str, hint: str, *options: str, **variables: object) -> None:
@@ -86,7 +100,10 @@ class TestSwitch:
         assert done.returncode != 0 and hint in " ".join((done.stdout + done.stderr).split()), done.stdout[-4000:]
 
     def old_version(self, lab) -> str:
-        """Add the first release's image to the version history, as `deploy` would have done. Return its version name."""
+        """Add the first release's image to the version history, as `deploy` would have done.
+
+        Return its version name.
+        """
         history, image = yaml.safe_load(lab.lock.read_text()), (lab.state / "old_image").read_text()
         current, name = history["versions"]["vars"]["known"][0], image.split(":")[-1][:8] + "-000000"
         old = current | {"version": name, "images": current["images"] | {"app": image}, "sources": {}}
@@ -125,12 +142,23 @@ class TestSwitch:
     def test_an_interrupted_switch_resumes_without_a_failed_request(self, lab, tmp_path):
         stored = Stored(lab, "switch")
         stored.write()
-        command = [ROOT / ".venv/bin/ansible-playbook", self.SWITCH, "-i", lab.inventory, "-e", json.dumps(self.ARGUMENTS)]
+        command = [
+            ROOT / ".venv/bin/ansible-playbook",
+            self.SWITCH,
+            "-i",
+            lab.inventory,
+            "-e",
+            json.dumps(self.ARGUMENTS),
+        ]
         log = tmp_path / "interrupted.log"
         with measured(lab, tmp_path), log.open("w") as output:
-            run = subprocess.Popen(command, cwd=ROOT, env=USERS_ENVIRONMENT | {"PYTHONUNBUFFERED": "1"}, stdout=output, stderr=output)
+            run = subprocess.Popen(
+                command, cwd=ROOT, env=USERS_ENVIRONMENT | {"PYTHONUNBUFFERED": "1"}, stdout=output, stderr=output
+            )
             wait_on_lab(
-                "the first zone has switched", lambda: run.poll() is not None or "Wait for them to be ready" in log.read_text(), 600
+                "the first zone has switched",
+                lambda: run.poll() is not None or "Wait for them to be ready" in log.read_text(),
+                600,
             )
             assert run.poll() is None, log.read_text()[-4000:]
             run.send_signal(signal.SIGINT)
@@ -141,12 +169,16 @@ class TestSwitch:
         assert yaml.safe_load(lab.lock.read_text())["versions"]["vars"]["data_format"] == 2
         for mode in ("cp", "ap"):
             listed = {entry.key for entry in kv_client(lab, lab.edges[0][mode]).list("switch-")}
-            assert listed == {key for (its_mode, key), value in stored.expected.items() if its_mode == mode and value is not None}
+            assert listed == {
+                key for (its_mode, key), value in stored.expected.items() if its_mode == mode and value is not None
+            }
 
     def test_older_images_are_refused_even_without_the_lock_file(self, lab):
         version, image = self.old_version(lab), (lab.state / "old_image").read_text()
         for runbook in ("roll_back", "deploy"):
-            self.refused(lab, f"runbooks/{runbook}.yml", "is too old", to=version, reason="back to the released version")
+            self.refused(
+                lab, f"runbooks/{runbook}.yml", "is too old", to=version, reason="back to the released version"
+            )
         lab.lock.unlink()
         self.refused(lab, "playbooks/zones.yml", "is too old", "--tags=app", app_image=image)
         lab.new_play("playbooks/site.yml")
@@ -157,6 +189,12 @@ class TestSwitch:
         client.put("old", b"\xff", ttl=3600, if_version=client.get("old").version)
         restore_point = (lab.state / "moment").read_text()
         lab.new_play(
-            "runbooks/restore_key.yml", face="cp", key="old", to=restore_point, write=True, confirm="old", reason="a backup of format 1"
+            "runbooks/restore_key.yml",
+            face="cp",
+            key="old",
+            to=restore_point,
+            write=True,
+            confirm="old",
+            reason="a backup of format 1",
         )
         assert (client.get("old").value, client.get("old").expires) == (b"format 1", None)

@@ -1,4 +1,6 @@
-"""The real OpenTofu keeps its state in the lab, through its DNS name and edges. TFSTATE_PROGRAM=terraform runs Terraform instead.
+"""The real OpenTofu keeps its state in the lab, through its DNS name and edges.
+
+TFSTATE_PROGRAM=terraform runs Terraform instead.
 
 Each test can be run again, or alone with -k. The backend stays on until the next playbook run.
 """
@@ -77,7 +79,9 @@ def site(lab):
         lab = Lab()
     wait_until_ready(lab)
     if any(lab.host(name).run("docker exec app_cp_2 printenv TFSTATE").rc for name in [*lab.serving, "lab-dr1"]):
-        succeeded(play("playbooks/zones.yml", "--tags=app,edge", variables={"app_tfstate": True, "rollout_hosts_at_once": 4}))
+        succeeded(
+            play("playbooks/zones.yml", "--tags=app,edge", variables={"app_tfstate": True, "rollout_hosts_at_once": 4})
+        )
         wait_until_ready(lab)
     with lab_dns(lab):
         yield LabSite(lab)

@@ -24,7 +24,9 @@ STANDBY = "lab-dr1"
 
 def deploy(*words: str) -> subprocess.CompletedProcess[str]:
     command = [ROOT / "bin/holdfast-deploy", *words, "-i", "inventories/lab"]
-    return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return subprocess.run(
+        command, cwd=ROOT, env=USERS_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
 
 
 def timed(*words: str) -> str:
@@ -67,15 +69,23 @@ def test_the_token_works_only_below_its_prefix(lab, token, edge, mode):
         with pytest.raises(Refused) as refused:
             request()
         assert refused.value.code == "forbidden"
-    old_path = lab.client(None).post(f"{edge[mode]}/write/shipping", data="v", headers={"Authorization": f"Bearer {token}"}, timeout=5)
+    old_path = lab.client(None).post(
+        f"{edge[mode]}/write/shipping", data="v", headers={"Authorization": f"Bearer {token}"}, timeout=5
+    )
     assert old_path.status_code == 403
 
 
 def test_keys_can_be_imported_and_exported_through_the_edges(lab, token):
     def client(*words: str, stdin: str = "") -> str:
-        env = {"HOLDFAST_URL": ",".join(edge["cp"] for edge in lab.edges), "HOLDFAST_TOKEN": token, "HOLDFAST_CA_FILE": lab.ca_file}
+        env = {
+            "HOLDFAST_URL": ",".join(edge["cp"] for edge in lab.edges),
+            "HOLDFAST_TOKEN": token,
+            "HOLDFAST_CA_FILE": lab.ca_file,
+        }
         command = [sys.executable, "-m", "holdfast_client", *words]
-        return succeeded(subprocess.run(command, cwd=ROOT / "client/src", env=env, input=stdin, capture_output=True, text=True)).stdout
+        return succeeded(
+            subprocess.run(command, cwd=ROOT / "client/src", env=env, input=stdin, capture_output=True, text=True)
+        ).stdout
 
     given = {f"billing/bulk/{number:04}": str(number) for number in range(2000)}
     client("import", "-", stdin="\n".join(json.dumps({"key": key, "value": value}) for key, value in given.items()))

@@ -35,7 +35,9 @@ def test_killed_update_resumes_when_rerun(lab):
     before = started(lab)
     done, record = runbook("update_hosts", confirm="update", reboot=True)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
-    assert all(since != before[host] for host, since in started(lab).items()), "the killed run finished no host, so all must reboot"
+    assert all(since != before[host] for host, since in started(lab).items()), (
+        "the killed run finished no host, so all must reboot"
+    )
     wait_until_ready(lab)
     done, _ = runbook("update_hosts", confirm="update")
     assert "nothing to do" in done.stdout and done.returncode == 0

@@ -30,14 +30,18 @@ def locked(file=LOCK) -> dict[str, str]:
 
 def deploy(*arguments: str) -> subprocess.CompletedProcess[str]:
     command = [ROOT / ".venv/bin/python", ROOT / "bin/holdfast-deploy", *arguments, "-i", "inventories/lab"]
-    done = subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    done = subprocess.run(
+        command, cwd=ROOT, env=USERS_ENVIRONMENT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    )
     (ROOT / f".lab/log/proof-{arguments[0]}.log").write_text(done.stdout)
     return done
 
 
 def outdated(host) -> set[str]:
     """The images that the host's update check reports as outdated, when run in its systemd sandbox."""
-    host.check_output("systemctl start holdfast-updates || { journalctl -u holdfast-updates -n 30 --no-pager >&2; exit 1; }")
+    host.check_output(
+        "systemctl start holdfast-updates || { journalctl -u holdfast-updates -n 30 --no-pager >&2; exit 1; }"
+    )
     return set(re.findall(r'image="(\w+)"', host.check_output(f"cat {METRICS}")))
 
 
@@ -52,7 +56,10 @@ def test_outdated_images_and_a_pending_reboot_raise_their_alerts(lab):
     assert BEFORE.exists() or outdated(host) == set(), host.check_output("journalctl -u holdfast-updates -n 30")
     for name in IMAGES:
         user = builder.check_output("docker image inspect --format '{{.Config.User}}' %s", recorded[name])
-        repository, file = recorded[name].partition("@")[0], f"FROM {recorded[name]}\nUSER 0\nRUN {OUTDATE}\nUSER {user}\n"
+        repository, file = (
+            recorded[name].partition("@")[0],
+            f"FROM {recorded[name]}\nUSER 0\nRUN {OUTDATE}\nUSER {user}\n",
+        )
         builder.check_output("printf %s | docker build --quiet --tag %s -", file, f"{repository}:outdated")
         pushed = builder.check_output("docker push %s", f"{repository}:outdated")
         recorded[name] = f"{repository}@{re.search(r'digest: (sha256:[0-9a-f]{64})', pushed)[1]}"
@@ -66,7 +73,9 @@ def test_outdated_images_and_a_pending_reboot_raise_their_alerts(lab):
         assert outdated(host) == set(IMAGES)
         backdate = shlex.quote(r's/"(since|reboot|started)": [0-9.]+/"\1": 1000000000/g')
         host.check_output(f"sed -i -E {backdate} {STATE}; systemctl start holdfast-updates")
-        wait_on_lab("the alerts are raised", lambda: raised(lab, "ImageUpdatesPending") and raised(lab, "RebootPending"), 120)
+        wait_on_lab(
+            "the alerts are raised", lambda: raised(lab, "ImageUpdatesPending") and raised(lab, "RebootPending"), 120
+        )
     finally:
         host.check_output("rm /run/reboot-required")
 
@@ -78,7 +87,9 @@ def test_upkeep_changes_nothing_while_a_node_is_down(lab):
         done = deploy("upkeep")
     finally:
         lab.host("lab-b1").check_output("docker start db_g2")
-    assert done.returncode == 3 and "NodeDown" in done.stdout and "monitoring_receivers" in done.stdout, done.stdout[-3000:]
+    assert done.returncode == 3 and "NodeDown" in done.stdout and "monitoring_receivers" in done.stdout, done.stdout[
+        -3000:
+    ]
     assert LOCK.read_text() == before
 
 
@@ -86,7 +97,9 @@ def test_upkeep_replaces_the_images_and_no_request_fails(lab):
     wait_until_ready(lab)
     back_up(lab, with_nodes(lab))  # a backup that failed while a node was down would raise an alert minutes later
     wait_on_lab(
-        "only reminders are left", lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout), 900
+        "only reminders are left",
+        lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout),
+        900,
     )
     with load(lab):
         done = deploy("upkeep")
@@ -94,10 +107,16 @@ def test_upkeep_replaces_the_images_and_no_request_fails(lab):
     old, new = locked(BEFORE), locked()
     assert not set(old.values()) & set(new.values())
     for name in (*lab.serving, "lab-dr1"):
-        assert set(lab.host(name).check_output("docker ps --no-trunc --format '{{.Image}}'").split()) == set(new.values()), name
+        assert set(lab.host(name).check_output("docker ps --no-trunc --format '{{.Image}}'").split()) == set(
+            new.values()
+        ), name
     for name in ("lab-a1", BUILDS):
-        assert lab.host(name).run("docker image inspect %s", old["redis_node"]).rc != 0, "the old Redis image must be removed"
-        assert lab.host(name).run("docker image inspect %s", old["app"]).rc == 0, "the old app image must be kept for a rollback"
+        assert lab.host(name).run("docker image inspect %s", old["redis_node"]).rc != 0, (
+            "the old Redis image must be removed"
+        )
+        assert lab.host(name).run("docker image inspect %s", old["app"]).rc == 0, (
+            "the old app image must be kept for a rollback"
+        )
     for image, pulls in ((old["redis_node"], False), (old["app"], True), (new["redis_node"], True)):
         assert (lab.host(BUILDS).run("docker pull %s", image).rc == 0) == pulls, image
     assert outdated(lab.host("lab-a1")) == set()

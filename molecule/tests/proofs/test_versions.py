@@ -42,7 +42,9 @@ class Versions:
         recorded = yaml.safe_load(self.before)
         name = recorded["app"].partition("@")[0]
         host = self.lab.host(BUILDS)
-        host.check_output(f"printf '%s\\n' 'FROM {recorded['app']}' {shlex.quote(change)} | docker build --quiet --tag {name}:test -")
+        host.check_output(
+            f"printf '%s\\n' 'FROM {recorded['app']}' {shlex.quote(change)} | docker build --quiet --tag {name}:test -"
+        )
         pushed = host.check_output(f"docker push {name}:test")
         digest = re.search(r"digest: (sha256:[0-9a-f]{64})", pushed)[1]
         recorded["app"], recorded["sources"]["app"] = f"{name}@{digest}", hashlib.sha256(change.encode()).hexdigest()
@@ -51,7 +53,11 @@ class Versions:
     def run(self) -> set[str]:
         """The versions that the zones report."""
         client = self.lab.client(None)
-        return {client.get(f"{edge[mode]}/health", timeout=5).json()["version"] for edge in self.lab.edges for mode in ("cp", "ap")}
+        return {
+            client.get(f"{edge[mode]}/health", timeout=5).json()["version"]
+            for edge in self.lab.edges
+            for mode in ("cp", "ap")
+        }
 
 
 @pytest.fixture
@@ -100,7 +106,9 @@ def test_version_that_does_not_start_is_rolled_back_without_a_failed_request(lab
     assert done.returncode != 0 and record["verdict"] == "failed"
     assert "this version does not start" in done.stdout, "the output must show the cause"
     assert versions.run() == before
-    assert versions.lock.read_text() == versions.before, "the lock file must be reverted, or the bad version would be redeployed"
+    assert versions.lock.read_text() == versions.before, (
+        "the lock file must be reverted, or the bad version would be redeployed"
+    )
 
 
 def test_version_that_fails_reads_is_rolled_back_with_the_reason(lab, versions):
@@ -120,7 +128,9 @@ def test_deploy_changes_nothing_when_the_registry_is_down(lab, versions):
         done, _ = runbook("deploy")
     finally:
         lab.host(BUILDS).check_output("systemctl start docker-registry")
-    assert done.returncode != 0 and "If the registry is down, start it" in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert done.returncode != 0 and "If the registry is down, start it" in " ".join(done.stdout.split()), done.stdout[
+        -3000:
+    ]
     assert versions.run() == before
 
 

@@ -1,4 +1,7 @@
-"""Simulates a year of unattended renewals in 15 minutes, with four-minute certificates. Each test can be rerun alone on the same lab."""
+"""Simulates a year of unattended renewals in 15 minutes, with four-minute certificates.
+
+Each test can be rerun alone on the same lab.
+"""
 
 import contextlib
 import ssl
@@ -22,7 +25,8 @@ from tests.support.programs import succeeded
 from tests.support.waiting import wait_on_lab
 
 LIFETIME, RENEW_BEFORE = 240, 150
-#: host_networks includes the admin network, so that this machine can read the registry's certificate even after that host reboots.
+#: host_networks includes the admin network, so that this machine can read the registry's certificate even after that
+#: host reboots.
 SETTINGS = {"backup_aof_minutes": 2, "host_networks": "{{ host_addresses + firewall_admin_networks }}"}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
 #: Hosts by their part in the test: STEADY hosts stay up, and REBOOTED is powered off until its certificates expire.
@@ -54,7 +58,11 @@ def issue(lab, short: bool, **variables: object) -> None:
     succeeded(play("playbooks/hosts.yml", "--tags", "pki", variables=SETTINGS | (SHORT if short else {}) | variables))
     least, most = (30, LIFETIME) if short else (86400, 91 * 86400)
     for name in lab.hosts:
-        wait_on_lab(f"{name} presents its new certificate", lambda name=name: least < expiry(lab, name) - time.time() <= most, 360)
+        wait_on_lab(
+            f"{name} presents its new certificate",
+            lambda name=name: least < expiry(lab, name) - time.time() <= most,
+            360,
+        )
     wait_until_ready(lab)
 
 
@@ -77,7 +85,11 @@ def restored(lab) -> Iterator[None]:
     yield
     for name in lab.hosts:
         with contextlib.suppress(AssertionError, RuntimeError):  # the host is powered off
-            print(lab.host(name).check_output("journalctl -u holdfast-certificates-renew -u holdfast-certificates-serve -n 15 --no-pager"))
+            print(
+                lab.host(name).check_output(
+                    "journalctl -u holdfast-certificates-renew -u holdfast-certificates-serve -n 15 --no-pager"
+                )
+            )
     issue(lab, short=False)
 
 
@@ -93,7 +105,9 @@ def without_control_machine(lab) -> Iterator[None]:
 
 
 class NewConnections(threading.Thread):
-    """Writes over a new connection each time, because an open connection keeps working after its certificate expires."""
+    """Writes over a new connection each time, because an open connection keeps working after its certificate
+    expires.
+    """
 
     def __init__(self, lab) -> None:
         super().__init__(daemon=True)
@@ -101,7 +115,12 @@ class NewConnections(threading.Thread):
         self.expiries: dict[str, set[float]] = {name: set() for name in STEADY}
 
     def run(self) -> None:
-        urls = [edge[mode] for edge in self.lab.edges if edge["zone"] != self.lab.hosts[REBOOTED]["zone"] for mode in ("cp", "ap")]
+        urls = [
+            edge[mode]
+            for edge in self.lab.edges
+            if edge["zone"] != self.lab.hosts[REBOOTED]["zone"]
+            for mode in ("cp", "ap")
+        ]
         while not self.stopping.wait(0.5):
             for url in urls:
                 try:
@@ -122,7 +141,9 @@ class NewConnections(threading.Thread):
         return min(map(len, self.expiries.values())) - 1
 
     def wait_for_renewals(self, count: int) -> None:
-        self.wait_for(f"renewal {count}", max(count - self.renewals(), 1) * LIFETIME + 60, lambda: self.renewals() >= count)
+        self.wait_for(
+            f"renewal {count}", max(count - self.renewals(), 1) * LIFETIME + 60, lambda: self.renewals() >= count
+        )
 
 
 def power_off(name: str) -> None:
@@ -152,7 +173,9 @@ def simulate_year(lab, pager: Pager) -> None:
             f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert add alertname={name} severity=critical"
         )
         clients.wait_for("the test alert", 180, lambda: name in pager.latest("firing"))
-        clients.wait_for("Prometheus reports the lost monitor", 420, lambda: any(reports(one, LOST) for one in list(pager.received)))
+        clients.wait_for(
+            "Prometheus reports the lost monitor", 420, lambda: any(reports(one, LOST) for one in list(pager.received))
+        )
         start_hosts(lab)
         clients.wait_for(f"{LOST} renews by itself", 240, lambda: expiry(lab, LOST) > time.time())
 
@@ -168,7 +191,9 @@ def reports(message: tuple[str, str, dict], host: str) -> bool:
 
 
 def assert_everything_works(lab, clients: NewConnections) -> None:
-    """Check replication, backups, log shipping and scraping, over connections opened after the first certificates expired."""
+    """Check replication, backups, log shipping and scraping, over connections opened after the first certificates
+    expired.
+    """
     standby, started = lab.host(SURVIVOR), time.time()
     for node in nodes(standby):
         standby.check_output(f"docker exec {node} redis-cli client kill type master")
@@ -176,7 +201,11 @@ def assert_everything_works(lab, clients: NewConnections) -> None:
     written.raise_for_status()
     for node in nodes(standby):
         state = f"docker exec {node} redis-cli info replication"
-        clients.wait_for(f"replica {node} reconnects", 120, lambda state=state: "master_link_status:up" in standby.check_output(state))
+        clients.wait_for(
+            f"replica {node} reconnects",
+            120,
+            lambda state=state: "master_link_status:up" in standby.check_output(state),
+        )
 
     count = sum(len(nodes(lab.host(name))) for name in with_nodes(lab))
     backups = f"holdfast_backup_last_success_timestamp_seconds > {started:.0f}"
@@ -185,7 +214,9 @@ def assert_everything_works(lab, clients: NewConnections) -> None:
     clients.wait_for("the audit log arrives", 120, lambda: lab.host(LOST).run(collected).rc == 0)
     for monitor in lab.watchers:
         for wrong in ("up == 0", 'probe_success{job="tls"} == 0', "redis_up == 0", "holdfast_certificate_problem"):
-            clients.wait_for(f"{monitor} has no {wrong}", 180, lambda asked=(lab, monitor, wrong): not "".join(query(*asked)))
+            clients.wait_for(
+                f"{monitor} has no {wrong}", 180, lambda asked=(lab, monitor, wrong): not "".join(query(*asked))
+            )
         checked = query(lab, monitor, f"holdfast_certificate_check_timestamp_seconds > {started:.0f}")
         assert len(checked) == len(lab.hosts), checked
 
@@ -202,7 +233,9 @@ def test_service_fails_when_renewal_is_disabled(lab, pager):
     with pytest.raises(AssertionError) as failure:
         simulate_year(lab, pager)
     print(failure.value)
-    assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), "the failure was not caused by expired certificates"
+    assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), (
+        "the failure was not caused by expired certificates"
+    )
     wait_on_lab("the certificate expires", lambda: expiry(lab, STEADY[0]) < time.time() - 1, 60)
     with pytest.raises(OSError, match="certificate has expired"):
         lab.client().get(f"{lab.edges[0]['cp']}/health", timeout=10)

@@ -16,7 +16,9 @@ def ops(lab):
 
 def curl(ops, token: str, arguments: str) -> tuple[int, dict]:
     header = f"Authorization: Bearer $(sed -n 's/^{token}=//p' /srv/try/app/.env)"
-    body, status = ops.check_output(f"curl -sS -m 10 -w '\\n%{{http_code}}' -H \"{header}\" {arguments}").rsplit("\n", 1)
+    body, status = ops.check_output(f"curl -sS -m 10 -w '\\n%{{http_code}}' -H \"{header}\" {arguments}").rsplit(
+        "\n", 1
+    )
     return int(status), json.loads(body)
 
 

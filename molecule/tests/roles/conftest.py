@@ -15,7 +15,9 @@ SHARED = Path(__file__).resolve().parents[2] / "shared"
 def inventory() -> Path:
     file = Path(os.environ.get("MOLECULE_EPHEMERAL_DIRECTORY", ""), "inventory/instance.json")
     if not file.exists():
-        pytest.exit("The scenario has no container. Run molecule converge -s ROLE, then molecule verify -s ROLE.", returncode=1)
+        pytest.exit(
+            "The scenario has no container. Run molecule converge -s ROLE, then molecule verify -s ROLE.", returncode=1
+        )
     return file
 
 
@@ -45,7 +47,16 @@ def run_role(inventory):
     """Return a function that runs an entry point of the scenario's role with extra variables."""
 
     def run(entry_point: str = "main", **variables: object) -> subprocess.CompletedProcess[str]:
-        command = ["ansible-playbook", SHARED / "entry_point.yml", "-i", inventory.parent, "-i", SHARED / "inventory.yml"]
-        return subprocess.run([*command, "-e", json.dumps({"entry_point": entry_point, **variables})], capture_output=True, text=True)
+        command = [
+            "ansible-playbook",
+            SHARED / "entry_point.yml",
+            "-i",
+            inventory.parent,
+            "-i",
+            SHARED / "inventory.yml",
+        ]
+        return subprocess.run(
+            [*command, "-e", json.dumps({"entry_point": entry_point, **variables})], capture_output=True, text=True
+        )
 
     return run

@@ -1,4 +1,6 @@
-"""Fixtures for a deployed lab: shared SSH connections, and a second run of site.yml in the background to check idempotence."""
+"""Fixtures for a deployed lab: shared SSH connections, and a second run of site.yml in the background to check
+idempotence.
+"""
 
 import tempfile
 from collections.abc import Iterator
@@ -10,14 +12,17 @@ import pytest
 from tests.support.lab.clients import play
 from tests.support.lab.measured import hosts_first
 
-#: Test files that neither disrupt hosts nor measure time, and so may run while site.yml runs again. Tests marked long are excluded.
+#: Test files that neither disrupt hosts nor measure time, and so may run while site.yml runs again. Tests marked long
+#: are excluded.
 SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
     def order(item: pytest.Function) -> int:
-        concurrent = item.path.stem.removeprefix("test_") in SAFE_DURING_SECOND_RUN and not item.get_closest_marker("long")
+        concurrent = item.path.stem.removeprefix("test_") in SAFE_DURING_SECOND_RUN and not item.get_closest_marker(
+            "long"
+        )
         return 0 if concurrent else 1 if "second_run" in item.fixturenames else 2
 
     items.sort(key=order)

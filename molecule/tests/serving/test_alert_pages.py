@@ -20,7 +20,8 @@ NAMES = {
 }
 #: The hosts that are monitors and name servers. A command that fails on a zone host is retried on them.
 OTHERS = ("lab-ops1", "lab-dr1")
-#: Commands that match are skipped, because the lab runs no NTP daemon, may have no backup yet, and holds no runbook lock.
+#: Commands that match are skipped, because the lab runs no NTP daemon, may have no backup yet, and holds no runbook
+#: lock.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
 MISSING = r"not found|could not be found|no such|unknown|usage|unrecognized|invalid"
 TIMED_OUT = 124
@@ -28,13 +29,20 @@ TIMED_OUT = 124
 
 def first_commands() -> dict[str, str]:
     found = {page.stem: re.search(r"^\$ (.*)$", page.read_text(), re.M) for page in ROOT.glob("docs/alerts/*.md")}
-    typed = {name: match[1] for name, match in found.items() if match and not match[1].startswith(("holdfast-deploy", "ssh ", "dig "))}
+    typed = {
+        name: match[1]
+        for name, match in found.items()
+        if match and not match[1].startswith(("holdfast-deploy", "ssh ", "dig "))
+    }
     there = {name: command for name, command in typed.items() if not re.search(NOT_HERE, command)}
     return {name: re.sub(r"<([\w ]+)>", lambda label: NAMES[label[1]], command) for name, command in there.items()}
 
 
 def problems(lab, host_name: str, commands: Iterable[str], limit_sec: int = 120) -> dict[str, str]:
-    """Run the commands on the host, and return {command: output} for those with a usage or not-found error. Fail if one hangs."""
+    """Run the commands on the host, and return {command: output} for those with a usage or not-found error.
+
+    Fail if one hangs.
+    """
     wrong = {}
     for command in sorted(set(commands)):
         done = lab.host(host_name).run(f"timeout {limit_sec} bash -c {shlex.quote(command)} 2>&1 < /dev/null")

@@ -15,13 +15,17 @@ FILE = "/var/log/holdfast/audit.jsonl"
 
 
 def entries(lab, host_name: str, word: str = "", **wanted: str) -> list[dict]:
-    """The entries that contain `word` and have these fields. Also asserts that every line is JSON with the required fields.
+    """The entries that contain `word` and have these fields.
+
+    Also asserts that every line is JSON with the required fields.
 
     Filters locally: a search on the host would be logged as a sudo command, and match itself.
     """
     lines = lab.host(host_name).file(FILE).content_string.splitlines()
     found = [json.loads(line) for line in lines]
-    assert all({"ts", "host", "stream", "source", "event"} <= set(entry) and entry["stream"] == "audit" for entry in found)
+    assert all(
+        {"ts", "host", "stream", "source", "event"} <= set(entry) and entry["stream"] == "audit" for entry in found
+    )
     return [entry for entry, line in zip(found, lines, strict=True) if word in line and wanted.items() <= entry.items()]
 
 
@@ -30,7 +34,10 @@ def now() -> str:
 
 
 def since(started: str, found: list[dict]) -> list[dict]:
-    """The entries logged since `started`. Uses timestamps rather than a file position, because the log may have been rotated."""
+    """The entries logged since `started`.
+
+    Uses timestamps rather than a file position, because the log may have been rotated.
+    """
     return [entry for entry in found if datetime.fromisoformat(entry["ts"]) >= datetime.fromisoformat(started)]
 
 
@@ -42,7 +49,11 @@ def sudo(lab, host_name: str) -> str:
 
 
 def sudo_entries(lab, host_name: str, suffix: str) -> list[dict]:
-    return [entry for entry in entries(lab, host_name, event="SUDO_COMMAND", source="sudo") if entry["message"].endswith(suffix)]
+    return [
+        entry
+        for entry in entries(lab, host_name, event="SUDO_COMMAND", source="sudo")
+        if entry["message"].endswith(suffix)
+    ]
 
 
 def ssh_login(lab, host_name: str, user: str, key: str) -> int:
@@ -56,7 +67,9 @@ def ssh_login(lab, host_name: str, user: str, key: str) -> int:
         "ConnectTimeout=5",
     ]
     given = [word for option in options for word in ("-o", option)]
-    done = subprocess.run(["ssh", *given, "-i", key, f"{user}@{lab.hosts[host_name]['address']}", "true"], capture_output=True)
+    done = subprocess.run(
+        ["ssh", *given, "-i", key, f"{user}@{lab.hosts[host_name]['address']}", "true"], capture_output=True
+    )
     return done.returncode
 
 
@@ -65,11 +78,17 @@ def test_accepted_and_refused_logins_are_logged(lab, host_name, tmp_path):
     stranger = f"stranger-{uuid.uuid4().hex[:8]}"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "key"], check=True)
     assert ssh_login(lab, host_name, stranger, str(tmp_path / "key")) == 255
-    (entry, *_) = wait_on_lab("the audit entry", lambda: entries(lab, host_name, stranger, event="SSH_REFUSED", host=host_name), 10)
+    (entry, *_) = wait_on_lab(
+        "the audit entry", lambda: entries(lab, host_name, stranger, event="SSH_REFUSED", host=host_name), 10
+    )
     assert entry["source"].startswith("sshd")
     started = now()
     assert ssh_login(lab, host_name, "admin", lab.data["ssh"]["key_file"]) == 0
-    wait_on_lab("the audit entry", lambda: since(started, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")), 10)
+    wait_on_lab(
+        "the audit entry",
+        lambda: since(started, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")),
+        10,
+    )
 
 
 def test_sudo_commands_are_logged(lab, host_name):
@@ -92,7 +111,10 @@ def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
         return since(started, entries(lab, name, source="service", mode=mode))
 
     found = wait_on_lab("the audit entry", lambda: seen if len(seen := new()) >= 2 else [], 10)
-    assert {(entry["event"], entry["http_status"]) for entry in found} == {("AUTHENTICATION_FAILURE", 401), ("AUTHORIZATION_FAILURE", 403)}
+    assert {(entry["event"], entry["http_status"]) for entry in found} == {
+        ("AUTHENTICATION_FAILURE", 401),
+        ("AUTHORIZATION_FAILURE", 403),
+    }
     text = lab.host(name).file(FILE).content_string
     assert token not in text and value not in text
     logged = "".join(lab.host(name).run(f"docker logs --since 2m app_{mode}_{number} 2>&1").stdout for number in (1, 2))
@@ -127,7 +149,10 @@ def test_audit_log_is_readable_only_by_root_and_adm_and_survives_rotation_and_an
 
 @pytest.mark.parametrize(("field", "refused"), [("path=/etc/passwd", False), ("pathh=/etc/passwd", True)])
 def test_auditctl_parses_the_rules_and_rejects_a_typo(lab, field, refused):
-    """The lab's kernel cannot load audit rules, but auditctl still reports syntax errors. The misspelled field is the negative control."""
+    """The lab's kernel cannot load audit rules, but auditctl still reports syntax errors.
+
+    The misspelled field is the negative control.
+    """
     host = lab.host(lab.serving[0])
     rules = host.file("/etc/audit/rules.d/60-holdfast.rules").content_string
     assert rules.count("\n-a ") > 20

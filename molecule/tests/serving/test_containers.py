@@ -20,7 +20,9 @@ def test_container_is_confined(lab, serving_name):
 def test_docker_inspect_and_ps_show_no_secret(lab, serving_name):
     host = lab.host(serving_name)
     shown = host.check_output("docker inspect $(docker ps -q)") + host.check_output("ps -eo args")
-    files = host.check_output("cat /etc/holdfast/app/secrets/secret_key; echo; cat /etc/holdfast/app/secrets/redis_password")
+    files = host.check_output(
+        "cat /etc/holdfast/app/secrets/secret_key; echo; cat /etc/holdfast/app/secrets/redis_password"
+    )
     secrets = files.split()
     assert len(secrets) == 2
     for secret in secrets:

@@ -12,7 +12,9 @@ from tests.support.waiting import last_answer
 
 
 def test_every_zone_is_ready(lab, edge, mode):
-    response = last_answer(30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200)
+    response = last_answer(
+        30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200
+    )
     assert response.status_code == 200, response.text
 
 
@@ -46,8 +48,15 @@ def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
     """
     path = "/write/../metrics"
     host, port = edge[mode].removeprefix("https://").split(":")
-    with lab.tls_context().wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host) as link:
-        link.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nAuthorization: Bearer {lab.token('admin')}\r\n\r\n".encode())
+    with lab.tls_context().wrap_socket(
+        socket.create_connection((host, int(port)), timeout=5), server_hostname=host
+    ) as link:
+        link.sendall(
+            (
+                f"GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
+                f"Authorization: Bearer {lab.token('admin')}\r\n\r\n"
+            ).encode()
+        )
         response = b""
         while chunk := link.recv(65536):
             response += chunk
@@ -61,13 +70,18 @@ def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
 )
 def test_missing_or_insufficient_token_is_rejected(lab, edge, mode, role, method, status, code):
     verb = "write" if method == "post" else "read"
-    response = lab.client(role).request(method, f"{edge[mode]}/{verb}/key", data="x" if method == "post" else None, timeout=5)
+    response = lab.client(role).request(
+        method, f"{edge[mode]}/{verb}/key", data="x" if method == "post" else None, timeout=5
+    )
     assert (response.status_code, response.json()["error"]["code"]) == (status, code)
 
 
 @pytest.mark.first_is_enough
 def test_edge_finds_a_recreated_app_instance(lab, mode):
-    """A recreated container gets a new address. The zone's other instance serves requests until the new container is ready."""
+    """A recreated container gets a new address.
+
+    The zone's other instance serves requests until the new container is ready.
+    """
     edge, host = lab.edges[0], lab.host(lab.serving[0])
     recreate = f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never app_{mode}_1"
 

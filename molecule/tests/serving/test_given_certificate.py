@@ -1,4 +1,6 @@
-"""An edge with a custom certificate: forwarding between zones, and invalid settings that are refused before any change."""
+"""An edge with a custom certificate: forwarding between zones, and invalid settings that are refused before any
+change.
+"""
 
 import json
 import time
@@ -20,7 +22,10 @@ def states(host) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def given(lab, tmp_path_factory):
-    """Give one zone's edge a custom certificate, and yield its host name. Afterwards, restore the certificate from the private CA."""
+    """Give one zone's edge a custom certificate, and yield its host name.
+
+    Afterwards, restore the certificate from the private CA.
+    """
     zone = lab.serving[0]
     custom = Given(tmp_path_factory.mktemp("given"), NAME)
     succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=custom.variables))
@@ -33,9 +38,18 @@ def given(lab, tmp_path_factory):
 def test_other_edges_still_trust_an_edge_with_a_custom_certificate(lab, given):
     zone = given
     for other in lab.serving[1:]:
-        seen = {name: state for name, state in states(lab.host(other)).items() if name.endswith(f"/edge_{lab.hosts[zone]['zone']}")}
+        seen = {
+            name: state
+            for name, state in states(lab.host(other)).items()
+            if name.endswith(f"/edge_{lab.hosts[zone]['zone']}")
+        }
         seen = {name: state for name, state in seen.items() if "_faster_zones/" not in name}  # normally unused
-        assert {name.partition("/")[0] for name in seen} == {"cp_other_zones", "ap_other_zones", "cp_peer_checks", "ap_peer_checks"}
+        assert {name.partition("/")[0] for name in seen} == {
+            "cp_other_zones",
+            "ap_other_zones",
+            "cp_peer_checks",
+            "ap_peer_checks",
+        }
         assert set(seen.values()) <= {"UP", "UP 1/2"}, f"{other} sees {seen}"
 
 
@@ -61,7 +75,10 @@ def test_other_zones_forward_to_an_edge_with_a_custom_certificate(lab, given):
 
 @pytest.mark.long
 def test_mismatched_key_is_refused_before_any_change(lab, tmp_path):
-    """Checks that the whole of site.yml stops. tests/playbooks/test_certificates.py covers each kind of invalid certificate."""
+    """Checks that the whole of site.yml stops.
+
+    tests/playbooks/test_certificates.py covers each kind of invalid certificate.
+    """
     zone = lab.serving[0]
     custom = Given(tmp_path, NAME)
     custom.write("key", pem(Authority("x").key))

@@ -19,7 +19,9 @@ def test_fault_is_reported_and_the_suggested_command_fixes_it(lab, fault):
 
 
 def test_the_repaired_node_is_backed_up_again(lab):
-    """Also serves as cleanup: a backup unit that failed during an injected fault would otherwise raise UnitFailed in later tests."""
+    """Also serves as cleanup: a backup unit that failed during an injected fault would otherwise raise UnitFailed in
+    later tests.
+    """
     back_up(lab, ["lab-b1"])
     metrics = lab.host("lab-b1").file("/var/lib/prometheus/node-exporter/holdfast_backup_db_g2.prom").content_string
     assert 'holdfast_backup_last_run_success{node="db_g2"} 1' in metrics
@@ -32,7 +34,9 @@ def test_health_playbook_combines_the_reports_of_all_hosts(lab):
     page.unlink(missing_ok=True)
     done = play("playbooks/health.yml")
     output = " ".join(done.stdout.split())
-    assert done.returncode in (0, 2) and "east is active with 3 of 3 nodes; 3 of 3 standby" in output, done.stdout[-3000:]
+    assert done.returncode in (0, 2) and "east is active with 3 of 3 nodes; 3 of 3 standby" in output, done.stdout[
+        -3000:
+    ]
     assert "disks, clocks" not in output and "HostDown" not in output
     assert "east is active with 3 of 3 nodes" in page.read_text()
 

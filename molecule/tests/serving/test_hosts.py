@@ -27,7 +27,10 @@ def test_secrets_are_not_readable_by_others(lab, serving_name):
 
 
 def test_holdfast_command_works_on_every_zone_host(lab, serving_name):
-    assert json.loads(lab.host(serving_name).check_output("holdfast region status"))["region"] == lab.hosts[serving_name]["region"]
+    assert (
+        json.loads(lab.host(serving_name).check_output("holdfast region status"))["region"]
+        == lab.hosts[serving_name]["region"]
+    )
 
 
 @pytest.mark.long

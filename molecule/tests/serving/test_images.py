@@ -42,7 +42,10 @@ def test_sbom_matches_the_installed_packages(lab, name):
 
 @pytest.fixture
 def derived(lab):
-    """Yield a function that builds a variant of the app image with one extra RUN command. The variants are removed afterwards."""
+    """Yield a function that builds a variant of the app image with one extra RUN command.
+
+    The variants are removed afterwards.
+    """
     host, made = lab.host("lab-ops1"), []
     service = yaml.safe_load(LOCKED.read_text())["app"]
 
@@ -64,7 +67,11 @@ def check(tmp_path):
     def run(reference: str, **variables) -> subprocess.CompletedProcess:
         playbook = tmp_path / "check.yml"
         playbook.write_text(CHECK)
-        given = {"images_checked": {"name": "derived", "reference": reference}, "images_sbom_directory": str(tmp_path), **variables}
+        given = {
+            "images_checked": {"name": "derived", "reference": reference},
+            "images_sbom_directory": str(tmp_path),
+            **variables,
+        }
         return play(playbook, variables=given, ANSIBLE_ROLES_PATH=str(ROOT / "roles"))
 
     return run
@@ -72,7 +79,10 @@ def check(tmp_path):
 
 @pytest.mark.long
 def test_image_check_fails_on_a_pending_security_update_or_an_outdated_package(derived, check):
-    done = check(derived("old", OLD), images_fixed_versions=[{"name": "bash", "version": "99"}, {"name": "not-there", "version": "1"}])
+    done = check(
+        derived("old", OLD),
+        images_fixed_versions=[{"name": "bash", "version": "99"}, {"name": "not-there", "version": "1"}],
+    )
     output = re.sub(r"\s+", " ", done.stdout)
     assert done.returncode == 2, done.stdout
     assert re.search(r"libssl3t64 3\.5\.0-1 \(needs 3\.5\.\S+\)", output), output
@@ -91,10 +101,15 @@ def test_image_check_fails_without_a_source_of_security_updates(derived, check):
 def test_image_check_runs_an_installed_scanner(lab, check):
     """A fake trivy shows that the role finds the scanner, passes --exit-code 1, and honors the result."""
     host, image = lab.host("lab-ops1"), yaml.safe_load(LOCKED.read_text())["app"]
-    host.check_output("printf '#!/bin/sh\\necho \"$@\" > /tmp/scanned; exit 1\\n' > /usr/local/bin/trivy; chmod 0755 /usr/local/bin/trivy")
+    host.check_output(
+        "printf '#!/bin/sh\\necho \"$@\" > /tmp/scanned; exit 1\\n' > /usr/local/bin/trivy; "
+        "chmod 0755 /usr/local/bin/trivy"
+    )
     try:
         assert check(image).returncode == 2
-        assert host.check_output("cat /tmp/scanned").endswith(f"--exit-code 1 --ignore-unfixed --severity HIGH,CRITICAL {image}")
+        assert host.check_output("cat /tmp/scanned").endswith(
+            f"--exit-code 1 --ignore-unfixed --severity HIGH,CRITICAL {image}"
+        )
     finally:
         host.check_output("rm /usr/local/bin/trivy")
     assert check(image).returncode == 0

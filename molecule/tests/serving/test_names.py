@@ -19,13 +19,20 @@ DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
 REFUSED, NO_SUCH_NAME = 5, 3
 #: Runs a test against the first name server by default, and against the second only in the long tests.
-ONE_SERVER = pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
+ONE_SERVER = pytest.mark.parametrize(
+    "server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True
+)
 
 
 def dns_query(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[int, set[str], int]:
-    """Send a DNS query. Returns (response code, answers as text, longest TTL). Raises OSError if the server does not answer."""
+    """Send a DNS query.
+
+    Returns (response code, answers as text, longest TTL). Raises OSError if the server does not answer.
+    """
     try:
-        response = (dns.query.tcp if tcp else dns.query.udp)(dns.message.make_query(name, kind, flags=0), address, timeout=3)
+        response = (dns.query.tcp if tcp else dns.query.udp)(
+            dns.message.make_query(name, kind, flags=0), address, timeout=3
+        )
     except dns.exception.Timeout:
         raise TimeoutError("timed out") from None
     found = {record.to_text().strip('"') for rrset in response.answer if rrset.rdtype.name == kind for record in rrset}
@@ -38,7 +45,11 @@ def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedPro
     if not (tmp_path / "group_vars").exists():
         (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     task = {"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}
-    show = {"ansible.builtin.debug": {"msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"}}
+    show = {
+        "ansible.builtin.debug": {
+            "msg": "FACT {{ (dns_failover_observed | default(dns_failover_agreed | default({}))) | to_json }}"
+        }
+    }
     playbook.write_text(json.dumps([{"hosts": host, "gather_facts": False, "become": True, "tasks": [task, show]}]))
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
     environment = USERS_ENVIRONMENT | {"ANSIBLE_ROLES_PATH": str(ROOT / "roles")}
@@ -97,7 +108,10 @@ def test_gdnsd_is_unprivileged_and_listens_only_on_port_53(lab, addresses, name)
     listening = host.check_output("ss -Hlntup | grep '\"gdnsd\"' | awk '{print $5}' | sort -u").split()
     assert listening == [f"{addresses[name]}:53"]
     # CAP_NET_BIND_SERVICE and nothing more.
-    assert int(host.check_output("grep CapEff /proc/$(systemctl show -p MainPID --value gdnsd)/status | cut -f2"), 16) == 1 << 10
+    assert (
+        int(host.check_output("grep CapEff /proc/$(systemctl show -p MainPID --value gdnsd)/status | cut -f2"), 16)
+        == 1 << 10
+    )
 
 
 @pytest.fixture
@@ -116,7 +130,9 @@ def test_dead_edge_leaves_dns_within_ten_seconds_and_returns_after_a_restart(lab
     killed = time.monotonic()
     for name in SERVERS:
         for mode in ("cp", "ap"):
-            seen = last_answer(15, lambda n=name, f=mode: dns_query(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found)
+            seen = last_answer(
+                15, lambda n=name, f=mode: dns_query(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found
+            )
             assert seen == east - {dead}
     took = time.monotonic() - killed
     print(f"out of all answers after {took:.1f} s")
@@ -131,13 +147,18 @@ def test_dead_edge_leaves_dns_within_ten_seconds_and_returns_after_a_restart(lab
 
 @ONE_SERVER
 def test_unready_zone_leaves_dns_although_its_edge_responds(lab, addresses, east, zone_a, server):
-    """With zone a's CP instances stopped, its edge forwards /health to another zone and returns 200. Only the CP record may change."""
+    """With zone a's CP instances stopped, its edge forwards /health to another zone and returns 200.
+
+    Only the CP record may change.
+    """
     harmed = addresses["lab-a1"]
     zone_a.check_output("docker stop --time 1 $(docker ps -q --filter name=^app_cp_)")
     seen = last_answer(15, lambda: dns_query(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
     assert seen == east - {harmed}
     edge = next(edge for edge in lab.edges if edge["zone"] == "a")
-    assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, "the edge must forward /health to another zone"
+    assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, (
+        "the edge must forward /health to another zone"
+    )
     assert dns_query(server, f"ap.{DOMAIN}")[1] == east
 
 
@@ -165,8 +186,9 @@ def test_dns_returns_all_edges_when_all_are_down(lab, addresses, east, stopped_w
 def moved(lab, addresses, tmp_path):
     """Yields the address and epoch of the standby's name server, for tests that repoint DNS.
 
-    Afterwards, both servers' state files are reset directly: later failovers need the DNS epoch to match the region epoch, and the role
-    cannot lower it. The repointed server is reset first, because the other cannot start while it is behind.
+    Afterwards, both servers' state files are reset directly: later failovers need the DNS epoch to match the region
+    epoch, and the role cannot lower it. The repointed server is reset first, because the other cannot start while it is
+    behind.
     """
     before = {name: dns_query(addresses[name], f"epoch.{DOMAIN}", "TXT")[1].pop() for name in reversed(SERVERS)}
     yield addresses["lab-dr1"], int(before["lab-dr1"].split(" ")[1])
@@ -228,7 +250,10 @@ def test_stale_name_server_does_not_start_until_it_has_caught_up(lab, addresses,
 
 
 def test_name_servers_that_name_different_regions_at_the_same_epoch_are_refused(addresses, tmp_path):
-    known = [{"server": addresses[name], "region": region, "epoch": 1000} for name, region in zip(SERVERS, ("east", "west"), strict=True)]
+    known = [
+        {"server": addresses[name], "region": region, "epoch": 1000}
+        for name, region in zip(SERVERS, ("east", "west"), strict=True)
+    ]
     refused = play(tmp_path, "main", "lab-dr1", dns_failover_known=known)
     assert refused.returncode == 2
     assert "at epoch 1000" in refused.stdout
@@ -257,8 +282,12 @@ def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addre
 
 def test_configuration_that_gdnsd_rejects_keeps_the_old_records(lab, addresses, tmp_path):
     before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
-    failed = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000, dns_failover_contact="a..b")
+    failed = play(
+        tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000, dns_failover_contact="a..b"
+    )
     assert failed.returncode == 2
     assert "gdnsd rejects" in failed.stdout
     assert dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
-    assert "1000" not in lab.host("lab-dr1").check_output("cat /etc/holdfast/dns_failover/state.json /etc/gdnsd/zones/*")
+    assert "1000" not in lab.host("lab-dr1").check_output(
+        "cat /etc/holdfast/dns_failover/state.json /etc/gdnsd/zones/*"
+    )

@@ -10,12 +10,19 @@ import requests
 OLD = {
     "TLS 1.0": (ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1, "ALL:@SECLEVEL=0"),
     "TLS 1.1": (ssl.TLSVersion.TLSv1_1, ssl.TLSVersion.TLSv1_1, "ALL:@SECLEVEL=0"),
-    "CBC ciphers": (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_2, "ECDHE-ECDSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA:AES128-SHA:@SECLEVEL=0"),
+    "CBC ciphers": (
+        ssl.TLSVersion.TLSv1_2,
+        ssl.TLSVersion.TLSv1_2,
+        "ECDHE-ECDSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA:AES128-SHA:@SECLEVEL=0",
+    ),
 }
 
 
 def handshake(registry, context: ssl.SSLContext) -> str:
-    with socket.create_connection(registry, timeout=5) as plain, context.wrap_socket(plain, server_hostname=registry[0]) as secured:
+    with (
+        socket.create_connection(registry, timeout=5) as plain,
+        context.wrap_socket(plain, server_hostname=registry[0]) as secured,
+    ):
         return str(secured.version())
 
 

@@ -1,7 +1,7 @@
 """Scales each zone to three app instances per mode and back, under load.
 
-The default test run has shorter equivalents: test_edges.py recreates an instance under load, and the failover scenario removes a surplus
-one.
+The default test run has shorter equivalents: test_edges.py recreates an instance under load, and the failover scenario
+removes a surplus one.
 """
 
 import pytest
@@ -15,10 +15,21 @@ def test_scaling_app_instances_up_and_down_fails_no_request(lab, tmp_path):
     names = lab.serving
 
     def containers() -> set[str]:
-        return {line for name in names for line in lab.host(name).check_output("docker ps --all --format '{{.Names}}={{.ID}}'").split()}
+        return {
+            line
+            for name in names
+            for line in lab.host(name).check_output("docker ps --all --format '{{.Names}}={{.ID}}'").split()
+        }
 
     def scale_to(replicas: int) -> None:
-        done = play("playbooks/zones.yml", "--tags", "app,edge", "--limit", ",".join(names), variables={"app_replicas": replicas})
+        done = play(
+            "playbooks/zones.yml",
+            "--tags",
+            "app,edge",
+            "--limit",
+            ",".join(names),
+            variables={"app_replicas": replicas},
+        )
         assert done.returncode == 0, done.stdout[-4000:]
         assert sum(one.startswith(("app_cp_", "app_ap_")) for one in containers()) == 2 * replicas * len(names)
 

@@ -13,7 +13,10 @@ from tests.support.lab.scripts import SCRIPTS
 
 
 def yardstick() -> float:
-    """Measure this machine's speed by timing a fixed workload on two cores. The README's reference machine takes 2.3 s when idle."""
+    """Measure this machine's speed by timing a fixed workload on two cores.
+
+    The README's reference machine takes 2.3 s when idle.
+    """
     work = [sys.executable, SCRIPTS / "yardstick.py"]
     started = time.monotonic()
     for process in [subprocess.Popen(work) for _ in range(2)]:
@@ -25,7 +28,8 @@ def yardstick() -> float:
 def test_lab_command_on_a_lab_that_is_up_changes_nothing(lab):
     """The better of two runs must also take under 90 s, or under 50 times the current `yardstick()`.
 
-    On the reference machine, 90 s is 39 yardsticks and times vary by a third. The relative limit allows for slower machines.
+    On the reference machine, 90 s is 39 yardsticks and times vary by a third. The relative limit allows for slower
+    machines.
     """
     runs, before = [], yardstick()
     for _ in range(2):
@@ -38,7 +42,9 @@ def test_lab_command_on_a_lab_that_is_up_changes_nothing(lab):
         before = after
         if seconds < 90 or runs[-1][0] < 50:
             break
-    print("bin/lab on a lab that is up:", ", ".join(f"{seconds:.0f} s, {ratio:.1f} yardsticks" for ratio, seconds in runs))
+    print(
+        "bin/lab on a lab that is up:", ", ".join(f"{seconds:.0f} s, {ratio:.1f} yardsticks" for ratio, seconds in runs)
+    )
     assert min(seconds for _, seconds in runs) < 90 or min(runs)[0] < 50, runs
 
 
@@ -52,4 +58,6 @@ def test_check_mode_works_and_finds_nothing_to_change(lab):
 
 def test_a_second_run_changes_nothing(second_run):
     assert second_run.returncode == 0, second_run.stdout[-4000:]
-    assert re.findall(r"^lab-\S+ .*changed=(\d+)", second_run.stdout, re.MULTILINE) == ["0", "0"], second_run.stdout[-4000:]
+    assert re.findall(r"^lab-\S+ .*changed=(\d+)", second_run.stdout, re.MULTILINE) == ["0", "0"], second_run.stdout[
+        -4000:
+    ]

@@ -11,13 +11,18 @@ from tests.support.lab.clients import play, wait_until_ready
 REPORT = ROOT / ".lab" / "evidence" / "verify.json"
 ACCEPTED = {"The kernel records changes of rights and settings"}
 #: Checks that must warn, because the lab has no alert receivers, heartbeat URL or vulnerability scanner.
-NOT_SET_UP = {"Alerts are defined and delivered", "Health is watched from outside", "Python packages have no known vulnerability"}
+NOT_SET_UP = {
+    "Alerts are defined and delivered",
+    "Health is watched from outside",
+    "Python packages have no known vulnerability",
+}
 #: Checks that may pass or warn, depending on the lab's age.
 NOT_DUE = {"Backups are made and recent", "A restore was proven within a week", "A failover was proven within 90 days"}
 
 
 def verify() -> tuple[subprocess.CompletedProcess, dict[str, dict]]:
-    done = play("playbooks/verify.yml", variables={"verify_scanner": "/nonexistent"})  # a real scanner would access the internet
+    # a real scanner would access the internet
+    done = play("playbooks/verify.yml", variables={"verify_scanner": "/nonexistent"})
     return done, {item["item"]: item for item in json.loads(REPORT.read_text())["items"]}
 
 
@@ -58,7 +63,10 @@ def broken(lab):
 def test_checklist_reports_each_injected_fault(broken):
     zone, standby = broken
     done, items = verify()
-    assert with_verdict("FAIL", items) >= {"Open ports are the declared ones", "Secrets are files of one user, shown nowhere"}
+    assert with_verdict("FAIL", items) >= {
+        "Open ports are the declared ones",
+        "Secrets are files of one user, shown nowhere",
+    }
     assert done.returncode == 2
     seen = items["Open ports are the declared ones"]["evidence"]
     assert set(seen) == {zone, standby}

@@ -41,7 +41,12 @@ def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaire
     docker("kill", lost)
     time.sleep(OUTAGE_SECONDS)
     # Allow a busy machine more time to reach MIN_REQUESTS.
-    last_answer(60, lambda: [client.done - count > MIN_REQUESTS for client, count in zip(clients, before, strict=True)], all, pause=0.5)
+    last_answer(
+        60,
+        lambda: [client.done - count > MIN_REQUESTS for client, count in zip(clients, before, strict=True)],
+        all,
+        pause=0.5,
+    )
     for client in clients:
         client.stopping.set()
         client.join(timeout=30)
@@ -57,7 +62,12 @@ def test_playbook_names_the_host_that_is_down_and_finishes_the_others(lab, repai
     docker("kill", down)
     done = play("playbooks/site.yml")
     assert done.returncode == 4, done.stdout[-3000:]
-    recap = {m[1]: m for m in re.finditer(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)", done.stdout, re.M)}
+    recap = {
+        m[1]: m
+        for m in re.finditer(
+            r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)", done.stdout, re.M
+        )
+    }
     assert recap[down][4] == "1"
     for name in [*others, "lab-dr1", "lab-ops1"]:
         assert (recap[name][3], recap[name][4], recap[name][5]) == ("0", "0", "0"), recap[name][0]
@@ -66,7 +76,10 @@ def test_playbook_names_the_host_that_is_down_and_finishes_the_others(lab, repai
 
 @pytest.mark.long
 def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
-    """The host is destroyed with its disk. Its new, empty node may vote only after it has copied the data from the other nodes."""
+    """The host is destroyed with its disk.
+
+    Its new, empty node may vote only after it has copied the data from the other nodes.
+    """
     lost, key, value = lab.serving[-1], f"lost-{uuid.uuid4()}", str(uuid.uuid4())
     assert lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data=value, timeout=5).status_code == 200
     docker("rm", "--force", "--volumes", lost)
@@ -76,7 +89,9 @@ def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
     assert "18 reads ok" in done.stdout
     # Check the node directly first, because a client's read would copy the key to it through read repair.
     assert lab.host(lost).check_output(f"docker exec db_g3 redis-cli --raw hget cp:{key} v") == value
-    shown = subprocess.run([ROOT / "bin" / "lab", "status"], env=USERS_ENVIRONMENT, capture_output=True, text=True).stdout
+    shown = subprocess.run(
+        [ROOT / "bin" / "lab", "status"], env=USERS_ENVIRONMENT, capture_output=True, text=True
+    ).stdout
     assert re.search(rf"^{lost} .* member$", shown, re.M), shown
     edge = next(edge for edge in lab.edges if edge["zone"] == lab.hosts[lost]["zone"])
     assert lab.client("read").get(f"{edge['cp']}/read/{key}", timeout=5).json()["value"] == value

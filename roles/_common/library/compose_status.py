@@ -2,7 +2,8 @@
 """An Ansible module that tells whether `docker compose up --wait` has anything to do.
 
 Lets a role skip community.docker.docker_compose_v2, which runs Compose four times even if nothing changes.
-Changes nothing and never fails. An error or unexpected output means not current, so that the full module runs and reports it.
+Changes nothing and never fails. An error or unexpected output means not current, so that the full module runs and
+reports it.
 
 Returns:
     current (bool): Whether every service runs as its Compose file describes it and is healthy.
@@ -20,13 +21,28 @@ ARGUMENT_SPEC = {
 }
 
 RUNNING = re.compile(r"\s*(DRY-RUN MODE -)?\s*Container \S+\s+Running\s*")
-NOT_HEALTHY = ["ps", "--filter=health=starting", "--filter=health=unhealthy", '--format={{.Label "com.docker.compose.service"}}']
+NOT_HEALTHY = [
+    "ps",
+    "--filter=health=starting",
+    "--filter=health=unhealthy",
+    '--format={{.Label "com.docker.compose.service"}}',
+]
 
 
 def is_current(module: AnsibleModule, docker: str) -> bool:
     services = module.params["services"]
-    plan = ["compose", "--ansi=never", "--progress=plain", "--project-directory", module.params["project_src"], "up", "--dry-run"]
-    code, _, events = module.run_command([docker, *plan, "--detach", "--pull=never", "--", *services], cwd=module.params["project_src"])
+    plan = [
+        "compose",
+        "--ansi=never",
+        "--progress=plain",
+        "--project-directory",
+        module.params["project_src"],
+        "up",
+        "--dry-run",
+    ]
+    code, _, events = module.run_command(
+        [docker, *plan, "--detach", "--pull=never", "--", *services], cwd=module.params["project_src"]
+    )
     lines = events.splitlines()
     if code != 0 or len(lines) < len(services) or not all(map(RUNNING.fullmatch, lines)):
         return False

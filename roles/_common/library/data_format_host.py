@@ -2,7 +2,8 @@
 """A host's data format: read it, raise it, and refuse an image that is too old for it.
 
 The format is in /etc/holdfast/data_format. Without that file it is 1. It is never lowered.
-An image declares the highest format that it supports in the label io.holdfast.data-format. Without the label it supports 1.
+An image declares the highest format that it supports in the label io.holdfast.data-format. Without the label it
+supports 1.
 
 Returns:
     format (int): The format that the host's app instances are given.
@@ -25,8 +26,10 @@ from ansible.module_utils.basic import AnsibleModule
 ARGUMENT_SPEC = {
     "at_least": {"type": "int", "default": 1},  # raise the host's format to this
     "image": {"default": ""},  # fail if the host has this service image and it is too old
-    "limited_clients": {"type": "list", "elements": "str", "default": []},  # names of tokens with prefixes, which older images cannot load
-    "tfstate": {"type": "bool", "default": False},  # the state backend is on, so the image needs the label io.holdfast.tfstate
+    # names of tokens with prefixes, which older images cannot load
+    "limited_clients": {"type": "list", "elements": "str", "default": []},
+    # the state backend is on, so the image needs the label io.holdfast.tfstate
+    "tfstate": {"type": "bool", "default": False},
     "nodes": {"type": "list", "elements": "str", "default": []},  # the host's Redis nodes
     "survey": {"type": "bool", "default": False},  # also inspect the containers, ACLs and edge
 }
@@ -55,7 +58,10 @@ def redis(node: str, *command: str) -> str | None:
 
 
 def index_mark(node: str) -> str:
-    """The key index's state: `complete` once keys can be listed. Only format 2 sets it, and backups and replicas carry it."""
+    """The key index's state: `complete` once keys can be listed.
+
+    Only format 2 sets it, and backups and replicas carry it.
+    """
     return redis(node, "hget", "holdfast:cp", "index") or ""
 
 
@@ -66,18 +72,21 @@ def refusal(image: str, current: int, limited_clients: list[str], tfstate: bool 
     supported = int(found[1]) if (found := re.search(rf'"{re.escape(LABEL)}": ?"(\d+)"', labels)) else 1
     if supported < current:
         return (
-            f"The image {image} is too old for this deployment: it supports data format {supported}, and would corrupt data of format "
-            f"{current}. Choose a newer version from versions.lock.yml, or build one with `holdfast-deploy images -i INVENTORY`."
+            f"The image {image} is too old for this deployment: it supports data format {supported}, "
+            f"and would corrupt data of format {current}. "
+            "Choose a newer version from versions.lock.yml, or build one with `holdfast-deploy images -i INVENTORY`."
         )
     if supported < 2 and limited_clients:
         return (
-            f"The image {image} cannot limit tokens to prefixes, and would not start with the tokens {', '.join(limited_clients)}. "
-            "Choose a newer version, or first run `holdfast-deploy token revoke NAME -i INVENTORY` for each."
+            f"The image {image} cannot limit tokens to prefixes, and would not start with the tokens "
+            f"{', '.join(limited_clients)}. Choose a newer version, "
+            "or first run `holdfast-deploy token revoke NAME -i INVENTORY` for each."
         )
     if tfstate and '"io.holdfast.tfstate"' not in labels:
         return (
-            f"The image {image} has no state backend, but app_tfstate is true: OpenTofu and Terraform would lose access to their states. "
-            "Choose a newer version, or move the states elsewhere and set app_tfstate to false."
+            f"The image {image} has no state backend, but app_tfstate is true: OpenTofu and Terraform would lose "
+            "access to their states. Choose a newer version, "
+            "or move the states elsewhere and set app_tfstate to false."
         )
     return ""
 
@@ -92,14 +101,18 @@ def survey(nodes: list[str]) -> dict[str, list[str]]:
     supported = {name: int(label or 1) for name, _, label in (line.partition(" ") for line in listed.splitlines())}
     instances = sorted(name for name in supported if name.startswith("app_"))
     obstacles = [
-        f"{name} runs an older image" for name in sorted(supported) if name.startswith(("app_", "backup_")) and supported[name] < 2
+        f"{name} runs an older image"
+        for name in sorted(supported)
+        if name.startswith(("app_", "backup_")) and supported[name] < 2
     ]
     if not instances:
         obstacles.append("no app instance was found")
     if not EDGE_FILE.exists() or "/v1/kv" not in EDGE_FILE.read_text():
         obstacles.append("the edge does not forward /v1/kv")
     health = {name: docker("exec", name, "bash", "-c", LIVENESS) or "" for name in instances}
-    pending = [f"{name} does not report format 2" for name in instances if not re.search(r'"data_format": ?2\b', health[name])]
+    pending = [
+        f"{name} does not report format 2" for name in instances if not re.search(r'"data_format": ?2\b', health[name])
+    ]
     for node in nodes:
         allowed = redis(node, "acl", "dryrun", "service", "zadd", "holdfast:index:cp", "0", "key")
         if allowed != "OK":
@@ -124,7 +137,9 @@ def main() -> None:
     given = module.params
     text = FORMAT_FILE.read_text(errors="replace").strip() if FORMAT_FILE.exists() else "1"
     if not re.fullmatch("[1-9]", text):
-        module.fail_json(msg=f"{FORMAT_FILE} does not contain a format's number. Copy the file from another zone's host.")
+        module.fail_json(
+            msg=f"{FORMAT_FILE} does not contain a format's number. Copy the file from another zone's host."
+        )
     current = max(int(text), given["at_least"])
     if given["image"] and (reason := refusal(given["image"], current, given["limited_clients"], given["tfstate"])):
         module.fail_json(msg=reason)

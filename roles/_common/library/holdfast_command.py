@@ -1,8 +1,8 @@
 #!/usr/bin/python
 """Runs `holdfast` on a host, in whichever container can do it.
 
-Tries each running app instance, then a temporary container. Needs nothing but Docker, so it works with every release's images.
-The command is repeated if its container dies, so it must be idempotent.
+Tries each running app instance, then a temporary container. Needs nothing but Docker, so it works with every release's
+images. The command is repeated if its container dies, so it must be idempotent.
 Like the module `command`, it fails on a non-zero exit code and is skipped in check mode.
 
 Returns:
@@ -32,14 +32,29 @@ TIMED_OUT, NO_CONTAINER = 124, 125
 ABORTED = (125, 126, 127, 128, 137)
 DOCKER_ERROR = re.compile(r"Error response from daemon|OCI runtime|Cannot connect to the Docker")
 #: Compose looks for the files of COMPOSE_FILE in the working directory, even with --project-directory.
-TEMPORARY = ["env", "--chdir=/opt/holdfast", "docker", "compose", "run", "--rm", "--no-deps", "--no-TTY", "--entrypoint=holdfast"]
+TEMPORARY = [
+    "env",
+    "--chdir=/opt/holdfast",
+    "docker",
+    "compose",
+    "run",
+    "--rm",
+    "--no-deps",
+    "--no-TTY",
+    "--entrypoint=holdfast",
+]
 
 
 def run(command: list[str], seconds: float) -> dict[str, Any]:
     try:
-        done = subprocess.run(command, capture_output=True, encoding="utf-8", stdin=subprocess.DEVNULL, timeout=seconds or None)
+        done = subprocess.run(
+            command, capture_output=True, encoding="utf-8", stdin=subprocess.DEVNULL, timeout=seconds or None
+        )
     except subprocess.TimeoutExpired:
-        why = f"No answer within {seconds:g} s: the host is overloaded or Docker is hanging. Check `uptime` and `docker ps` there."
+        why = (
+            f"No answer within {seconds:g} s: the host is overloaded or Docker is hanging. "
+            "Check `uptime` and `docker ps` there."
+        )
         return {"rc": TIMED_OUT, "stdout": "", "stderr": why}
     except OSError as problem:
         return {"rc": NO_CONTAINER, "stdout": "", "stderr": str(problem)}
@@ -59,7 +74,10 @@ def programs(running: list[str], service: str) -> Iterator[list[str]]:
 def holdfast(argv: list[str], service: str = "", timeout_seconds: float = 0) -> dict[str, Any]:
     listed = run(["docker", "ps", "--filter=status=running", "--format={{.Names}}"], timeout_seconds or 30)
     if listed["rc"]:
-        return listed | {"rc": NO_CONTAINER, "msg": "Docker is not working. On that host, run: systemctl restart docker"}
+        return listed | {
+            "rc": NO_CONTAINER,
+            "msg": "Docker is not working. On that host, run: systemctl restart docker",
+        }
     for program in programs(listed["stdout"].split(), service):
         result = run([*program, *argv], timeout_seconds)
         if result["rc"] not in ABORTED and not (result["rc"] == 1 and DOCKER_ERROR.search(result["stderr"])):

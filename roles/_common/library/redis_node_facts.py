@@ -30,13 +30,17 @@ from ansible.module_utils.basic import AnsibleModule
 ARGUMENT_SPEC = {
     "names": {"type": "list", "elements": "str", "required": True},  # the nodes
     "require_running": {"type": "bool", "default": False},  # fail if a node is stopped or missing
-    "directory": {"type": "path", "default": "/etc/holdfast/redis"},  # the parent of the nodes' configuration directories
+    # the parent of the nodes' configuration directories
+    "directory": {"type": "path", "default": "/etc/holdfast/redis"},
 }
 TIMEOUT_SECONDS = 60
 
 
 def redis_cli(name: str, *command: str) -> tuple[bool, str]:
-    """Returns whether Redis replied, and the reply or the reason. Without -e, redis-cli exits with 0 after an error reply."""
+    """Returns whether Redis replied, and the reply or the reason.
+
+    Without -e, redis-cli exits with 0 after an error reply.
+    """
     argv = ["docker", "exec", name, "redis-cli", "--raw", *command]
     try:
         done = subprocess.run(argv, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
@@ -79,10 +83,14 @@ def main() -> None:
         with ThreadPoolExecutor() as pool:
             nodes = list(pool.map(lambda name: node_facts(name, module.params["directory"]), module.params["names"]))
     except (OSError, subprocess.TimeoutExpired) as error:
-        module.fail_json(msg=f"Cannot read the nodes' state: {error}. Check `docker ps` and the node's `docker logs` on this host.")
+        module.fail_json(
+            msg=f"Cannot read the nodes' state: {error}. Check `docker ps` and the node's `docker logs` on this host."
+        )
     for node in nodes:
         if module.params["require_running"] and not node["running"]:
-            module.fail_json(msg=f"{node['name']} is not running: {node['error']}. See `docker logs {node['name']}` on this host.")
+            module.fail_json(
+                msg=f"{node['name']} is not running: {node['error']}. See `docker logs {node['name']}` on this host."
+            )
     module.exit_json(changed=False, nodes=nodes)
 
 

@@ -35,7 +35,9 @@ def containers(*names: str) -> dict[str, Any]:
 def edge_ports() -> list[int]:
     """The CP and AP ports that the deployed edge publishes, even if it is stopped."""
     edge = containers("edge").get("edge")
-    return [int(edge["HostConfig"]["PortBindings"][f"{port}/tcp"][0]["HostPort"]) for port in (5001, 5002)] if edge else []
+    return (
+        [int(edge["HostConfig"]["PortBindings"][f"{port}/tcp"][0]["HostPort"]) for port in (5001, 5002)] if edge else []
+    )
 
 
 def redis(node: str, *command: str) -> str:

@@ -21,8 +21,8 @@ from typing import Any
 
 #: How long restic may go without downloading anything. By itself it retries for 15 minutes.
 OPEN_SECONDS, STALL_SECONDS = 60, 300
-#: restic's connection limit, raised from its default of 5. Three days of one node's backups are 3,700 small files to read, each costing up
-#: to four round trips.
+#: restic's connection limit, raised from its default of 5. Three days of one node's backups are 3,700 small files to
+#: read, each costing up to four round trips.
 CONCURRENT_REQUESTS = 64
 #: Limits concurrent restic processes, because sshd starts to drop connections when ten are still logging in.
 PROCESSES = threading.Semaphore(8)
@@ -43,16 +43,16 @@ SSH_CONFIG = """Host repository
   ConnectTimeout 20
   ServerAliveInterval 15
 """
-#: The keys that the `access` mapping needs for each backend, besides `repository` and `repository_password`. S3 may also have `ca`, a
-#: certificate in PEM format.
+#: The keys that the `access` mapping needs for each backend, besides `repository` and `repository_password`. S3 may
+#: also have `ca`, a certificate in PEM format.
 CREDENTIALS = {"s3": ("s3_key_id", "s3_secret_key"), "sftp": ("ssh_key", "host_keys")}
 
 
 class RepositoryError(Exception):
     """A repository could not be read.
 
-    The message names the repository and quotes restic. `fix` may contain the placeholders {repository}, {repository_password}, {login} and
-    {identity}.
+    The message names the repository and quotes restic. `fix` may contain the placeholders {repository},
+    {repository_password}, {login} and {identity}.
     """
 
     summary, fix = "cannot be read", "resolve that error, then run the same command again"
@@ -63,7 +63,10 @@ class NotInstalled(RepositoryError):
 
 
 class NoSpace(RepositoryError):
-    summary, fix = "cannot be downloaded", "free some space in this machine's temporary directory, or set TMPDIR to another"
+    summary, fix = (
+        "cannot be downloaded",
+        "free some space in this machine's temporary directory, or set TMPDIR to another",
+    )
 
 
 class Unreachable(RepositoryError):
@@ -71,7 +74,10 @@ class Unreachable(RepositoryError):
 
 
 class UnknownServer(RepositoryError):
-    summary, fix = "failed the identity check", "compare {identity} with the server's, and check the address in {repository}"
+    summary, fix = (
+        "failed the identity check",
+        "compare {identity} with the server's, and check the address in {repository}",
+    )
 
 
 class AccessDenied(RepositoryError):
@@ -83,24 +89,33 @@ class Empty(RepositoryError):
 
 
 class WrongPassword(RepositoryError):
-    summary, fix = "has another password", "check {repository_password}: it is mistyped, was changed, or belongs to another deployment"
+    summary, fix = (
+        "has another password",
+        "check {repository_password}: it is mistyped, was changed, or belongs to another deployment",
+    )
 
 
 class Damaged(RepositoryError):
     summary, fix = "is damaged", "restore the repository from the bucket's old versions or the server's snapshots"
 
 
-#: Patterns that classify a failure by the output of restic and ssh, because restic exits with 1 for most failures. The first match wins:
-#: errors further down are often consequences of those above.
+#: Patterns that classify a failure by the output of restic and ssh, because restic exits with 1 for most failures. The
+#: first match wins: errors further down are often consequences of those above.
 SYMPTOMS: dict[type[RepositoryError], str] = {
     NotInstalled: r"executable file not found|unsupported repository version",
     NoSpace: r"no space left|quota exceeded",
     UnknownServer: r"host key verification failed|x509:|cannot parse root certificate",
     AccessDenied: r"load key|permission denied|access denied|access key id|request signature",
-    Unreachable: r"connection (refused|reset|closed|lost)|timed out|timeout\b|could not resolve|dial tcp|ssh command exited|broken pipe",
+    Unreachable: (
+        r"connection (refused|reset|closed|lost)|timed out|timeout\b|could not resolve|dial tcp|ssh command exited|"
+        r"broken pipe"
+    ),
     WrongPassword: r"wrong password",
     Empty: r"repository does not exist|unable to open config file.*(does not exist|no such file)",
-    Damaged: r"is damaged|ciphertext verification|invalid data|does not match|too short|not found in|does not exist|no such file",
+    Damaged: (
+        r"is damaged|ciphertext verification|invalid data|does not match|too short|not found in|does not exist|"
+        r"no such file"
+    ),
 }
 
 
@@ -111,7 +126,10 @@ def seconds(stamp: str) -> float:
 
 @contextlib.contextmanager
 def opened(access: Mapping[str, str], name: str) -> Iterator[Repository]:
-    """Open the repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory. Raises RepositoryError."""
+    """Open the repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory.
+
+    Raises RepositoryError.
+    """
     with tempfile.TemporaryDirectory(prefix="holdfast-restic-") as directory:
         repository = Repository(access, name, Path(directory))
         repository.run("cat", "config", timeout=OPEN_SECONDS)
@@ -134,16 +152,34 @@ class Repository:
         return sorted(found, key=lambda snapshot: seconds(snapshot["time"]))
 
     def run(self, *arguments: str, timeout: float | None = None) -> bytes:
-        """Run restic and return its output. Stop restic if nothing in `self.directory` has changed for `timeout` seconds."""
+        """Run restic and return its output.
+
+        Stop restic if nothing in `self.directory` has changed for `timeout` seconds.
+        """
         if not shutil.which("restic"):
             raise NotInstalled("restic is not installed")
         timeout = timeout or STALL_SECONDS
-        environment = {name: value for name, value in os.environ.items() if not name.startswith(("RESTIC_", "AWS_", "MINIO_"))}
+        environment = {
+            name: value for name, value in os.environ.items() if not name.startswith(("RESTIC_", "AWS_", "MINIO_"))
+        }
         with PROCESSES, tempfile.TemporaryDirectory(prefix="holdfast-restic-") as private:
-            command = ["restic", "--no-lock", "--cache-dir", f"{self.directory}/cache", "--repo", self.url, *self._options(Path(private))]
+            command = [
+                "restic",
+                "--no-lock",
+                "--cache-dir",
+                f"{self.directory}/cache",
+                "--repo",
+                self.url,
+                *self._options(Path(private)),
+            ]
             environment["AWS_SHARED_CREDENTIALS_FILE"] = f"{private}/s3_credentials"
             with subprocess.Popen(
-                [*command, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd="/"
+                [*command, *arguments],
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                cwd="/",
             ) as process:
                 output, stderr = self._wait(process, timeout)
             errors = (Path(private, "ssh.log").read_bytes() + stderr).decode(errors="replace")
@@ -175,21 +211,32 @@ class Repository:
         return otherwise(f"{self.url} {otherwise.summary}: {' / '.join(lines[-5:])[-600:]}")
 
     def _options(self, directory: Path) -> list[str]:
-        """Return restic's options. The credentials are written to files in `directory`, so that they appear in no command line."""
+        """Return restic's options.
+
+        The credentials are written to files in `directory`, so that they appear in no command line.
+        """
         access, kind = self._access, self.url.partition(":")[0]
         if missing := [name for name in CREDENTIALS.get(kind, ()) if not access.get(name)]:
             raise AccessDenied(f"{self.url} needs {' and '.join(missing)}")
-        files, options = {"password": access["repository_password"], "ssh.log": ""}, ["--password-file", f"{directory}/password"]
+        files, options = (
+            {"password": access["repository_password"], "ssh.log": ""},
+            ["--password-file", f"{directory}/password"],
+        )
         options += [f"--option={backend}.connections={CONCURRENT_REQUESTS}" for backend in CREDENTIALS]
         if kind == "s3":
-            files["s3_credentials"] = f"[default]\naws_access_key_id={access['s3_key_id']}\naws_secret_access_key={access['s3_secret_key']}"
+            files["s3_credentials"] = (
+                f"[default]\naws_access_key_id={access['s3_key_id']}\naws_secret_access_key={access['s3_secret_key']}"
+            )
             files["ca.pem"] = access.get("ca", "")
             options += ["--cacert", f"{directory}/ca.pem"] if files["ca.pem"] else []
         elif server := SFTP.match(self.url):
             files["ssh_config"] = SSH_CONFIG.format(directory=directory, **server.groupdict("22"))
             files["ssh_key"] = access["ssh_key"].strip()
             files["known_hosts"] = "\n".join(f"repository {key}" for key in access["host_keys"].splitlines() if key)
-            options += ["--option", f"sftp.command=ssh -F '{directory}/ssh_config' -E '{directory}/ssh.log' repository -s sftp"]
+            options += [
+                "--option",
+                f"sftp.command=ssh -F '{directory}/ssh_config' -E '{directory}/ssh.log' repository -s sftp",
+            ]
         for name, text in files.items():
             (directory / name).touch(mode=0o600)
             (directory / name).write_text(f"{text}\n")

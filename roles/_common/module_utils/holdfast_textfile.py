@@ -1,4 +1,7 @@
-"""Writes files for node_exporter's textfile collector. A role whose script imports this module installs it in the script's directory."""
+"""Writes files for node_exporter's textfile collector.
+
+A role whose script imports this module installs it in the script's directory.
+"""
 
 import os
 from pathlib import Path
@@ -17,7 +20,9 @@ def sample(name: str, value: float, /, **labels: object) -> str:
 
 
 def write(path: Path, text: str, *, sync: bool = True) -> None:
-    """Replaces the file atomically, and makes it world-readable. Allows one writer at a time. On OSError, the old file is kept.
+    """Replaces the file atomically, and makes it world-readable.
+
+    Allows one writer at a time. On OSError, the old file is kept.
 
     Without `sync`, a power cut may leave the file empty. That suits a daemon that rewrites it often.
     """

@@ -1,11 +1,12 @@
 """Finds the user that Ansible connects as, and verifies that this user can open a new SSH connection with a key.
 
-The login is a separate ssh process with the options of the task's connection. It shares nothing with Ansible's own connection,
-which outlives a lockout under both mitogen and ControlPersist.
+The login is a separate ssh process with the options of the task's connection. It shares nothing with Ansible's own
+connection, which outlives a lockout under both mitogen and ControlPersist.
 
 Argument `verify`: `always`, `never`, or `with_password` (only if Ansible was given an SSH password).
 Argument `removed`: {fingerprint: operator} of keys that the login must not depend on.
-Returns `user`, `known_as` (the host's name in known_hosts), and `uses_su`: whether privilege escalation depends on root's password.
+Returns `user`, `known_as` (the host's name in known_hosts), and `uses_su`: whether privilege escalation depends on
+root's password.
 """
 
 import getpass
@@ -32,7 +33,9 @@ class ActionModule(ActionBase):
         result = {"changed": False, "uses_su": bool(become) and become.name == "su"}
         if self._connection.transport not in ("ssh", "mitogen_ssh"):
             if arguments["verify"] == "always":
-                self._display.warning(f"SSH logins are not verified over the connection type {self._play_context.connection}.")
+                self._display.warning(
+                    f"SSH logins are not verified over the connection type {self._play_context.connection}."
+                )
             return result | {"user": self._user_without_ssh()}
 
         has_password = bool(self._connection.get_option("password") or self._play_context.password)
@@ -40,7 +43,10 @@ class ActionModule(ActionBase):
         return result | login.check(self._connection, wanted, arguments["removed"])
 
     def _user_without_ssh(self) -> str:
-        """The login user for a connection other than SSH. For a local connection, that is the user who logged in to run Ansible."""
+        """The login user for a connection other than SSH.
+
+        For a local connection, that is the user who logged in to run Ansible.
+        """
         if self._connection.transport in ("local", "mitogen_local"):
             return os.environ.get("SUDO_USER") or getpass.getuser()
         return self._play_context.remote_user or getpass.getuser()

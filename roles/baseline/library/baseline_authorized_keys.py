@@ -4,7 +4,8 @@
 A managed key has the comment `holdfast:NAME`. A listed key that is already there becomes managed and keeps its options.
 Only managed keys are removed. Warns about other keys.
 A removed key is recorded as `holdfast-revoked:NAME`, and is removed again if it returns.
-A listed key from Google's guest agent gets a managed copy. Once removed, it is also blocked, because the agent restores it.
+A listed key from Google's guest agent gets a managed copy. Once removed, it is also blocked, because the agent restores
+it.
 
 Returns:
     removed (dict): The operator's name by fingerprint for each key that is removed.
@@ -30,12 +31,17 @@ ARGUMENT_SPEC = {
 }
 
 MARK = "holdfast:"
-LINE = re.compile(r'\s*(?P<options>(?!#)(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+)??(?P<type>[\w@.-]+)\s+(?P<blob>AAAA[\w+/=]+)\s*(?P<comment>.*)')
+LINE = re.compile(
+    r'\s*(?P<options>(?!#)(?:[^\s"]|"(?:\\.|'
+    r'[^"\\])*")+\s+)??(?P<type>[\w@.-]+)\s+(?P<blob>AAAA[\w+/=]+)\s*(?P<comment>.*)'
+)
 REVOKED = "holdfast-revoked:"
 RECORD = re.compile(rf"(?P<options># )(?P<type>\S+) (?P<blob>\S+) (?P<comment>{REVOKED}.*)")
-#: At every start, Google's guest agent deletes the line after each of these markers, and appends the keys from the metadata.
+#: At every start, Google's guest agent deletes the line after each of these markers, and appends the keys from the
+#: metadata.
 GOOGLE = "# Added by Google"
-#: The options that disable a revoked key. sshd uses the first line that matches a key, so they override a copy that is appended later.
+#: The options that disable a revoked key. sshd uses the first line that matches a key, so they override a copy that is
+#: appended later.
 BLOCK = 'restrict,command="echo This key was revoked. >&2; exit 1" '
 
 
@@ -73,7 +79,9 @@ def revoked_keys(entries: list[Entry], operators: dict[str, str]) -> dict[str, s
 
 
 def updated(lines: list[str], operators: dict[str, str]) -> tuple[list[str], dict[str, str], list[str]]:
-    """Returns the new lines, the removed keys as {fingerprint: name}, and the comments of the keys that are not managed."""
+    """Returns the new lines, the removed keys as {fingerprint: name}, and the comments of the keys that are not
+    managed.
+    """
     entries = list(parse(lines))
     revoked = revoked_keys(entries, operators)
     blocked = {entry.key for entry in entries if entry.from_google or entry.options == BLOCK}
@@ -99,16 +107,26 @@ def returning(lines: list[str], operators: dict[str, str]) -> list[str]:
     """The former operators whose revoked keys are reinstalled by another tool, such as Google's guest agent."""
     entries = list(parse(lines))
     recorded = {entry.key for entry in entries if entry.comment.startswith(REVOKED)}
-    keys = {entry.key for entry in entries if entry.from_google or (entry.key in recorded and not entry.comment.startswith(REVOKED))}
+    keys = {
+        entry.key
+        for entry in entries
+        if entry.from_google or (entry.key in recorded and not entry.comment.startswith(REVOKED))
+    }
     return sorted({name for key, name in revoked_keys(entries, operators).items() if key in keys})
 
 
 def keys_file(module: AnsibleModule, account: pwd.struct_passwd) -> Path | None:
     """The first authorized_keys file that sshd reads for the account, or None if it reads none."""
-    _, settings, _ = module.run_command([module.get_bin_path("sshd", required=True), "-T", "-C", f"user={account.pw_name}"])
+    _, settings, _ = module.run_command(
+        [module.get_bin_path("sshd", required=True), "-T", "-C", f"user={account.pw_name}"]
+    )
     name = next(iter(re.findall(r"(?m)^authorizedkeysfile (\S+)", settings)), ".ssh/authorized_keys")
     tokens = {"h": account.pw_dir, "u": account.pw_name, "U": str(account.pw_uid), "%": "%"}
-    return None if name == "none" else Path(account.pw_dir, re.sub("%([huU%])", lambda token: tokens[token[1]], name)).resolve()
+    return (
+        None
+        if name == "none"
+        else Path(account.pw_dir, re.sub("%([huU%])", lambda token: tokens[token[1]], name)).resolve()
+    )
 
 
 def write(path: Path, text: str, account: pwd.struct_passwd) -> None:
@@ -117,7 +135,9 @@ def write(path: Path, text: str, account: pwd.struct_passwd) -> None:
         path.parent.mkdir(mode=0o700)
         os.chown(path.parent, account.pw_uid, account.pw_gid)
     old = path.stat() if path.exists() else None
-    with tempfile.NamedTemporaryFile("w", dir=path.parent, prefix=".holdfast-", errors="surrogateescape", delete=False) as new:
+    with tempfile.NamedTemporaryFile(
+        "w", dir=path.parent, prefix=".holdfast-", errors="surrogateescape", delete=False
+    ) as new:
         new.write(text)
         new.flush()
         os.fchown(new.fileno(), *((old.st_uid, old.st_gid) if old else (account.pw_uid, account.pw_gid)))
@@ -132,18 +152,27 @@ def main() -> None:
     path = keys_file(module, account)
     if path is None:
         if operators:
-            module.fail_json(msg="sshd has AuthorizedKeysFile none, so it would ignore the operators' keys. Enable it, or remove the keys.")
+            module.fail_json(
+                msg=(
+                    "sshd has AuthorizedKeysFile none, so it would ignore the operators' keys. "
+                    "Enable it, or remove the keys."
+                )
+            )
         module.exit_json(changed=False, removed={})
         return
     before = path.read_text(errors="surrogateescape").splitlines() if path.exists() else []
     after, removed, unmanaged = updated(before, operators)
     if operators and unmanaged:
-        module.warn(f"{path} has keys that belong to no operator: {', '.join(unmanaged)}. Add them to operators/, or delete them there.")
+        module.warn(
+            f"{path} has keys that belong to no operator: {', '.join(unmanaged)}. "
+            "Add them to operators/, or delete them there."
+        )
     if names := returning(before, operators):
         module.warn(
             f"Something else, probably the provider's agent, adds the revoked key of {', '.join(names)} to {path}. "
-            "Replace it with a current operator's key in the project's and the instance's metadata. Do not just delete it there: "
-            "Google's agent removes all keys and sudo from an account that has no key left in the metadata."
+            "Replace it with a current operator's key in the project's and the instance's metadata. "
+            "Do not just delete it there: Google's agent removes all keys and sudo from an account that has no key "
+            "left in the metadata."
         )
     old, new = ("".join(f"{line}\n" for line in lines) for lines in (before, after))
     if new != old and not module.check_mode:

@@ -36,7 +36,9 @@ Settings = dict[str, list[str]]
 def parse(text: str) -> Settings:
     """Parses a drop-in, or the output of `sshd -T`, which uses an old name for prohibit-password."""
     settings: Settings = {}
-    for name, *values in filter(None, map(str.split, text.replace("without-password", "prohibit-password").splitlines())):
+    for name, *values in filter(
+        None, map(str.split, text.replace("without-password", "prohibit-password").splitlines())
+    ):
         settings.setdefault(name.lower(), []).extend(values)
     return settings
 
@@ -55,12 +57,17 @@ def excluding_list(settings: Settings, user: str, groups: list[str]) -> str:
 
 
 def groups_of(user: str) -> list[str]:
-    return subprocess.run(["id", "--groups", "--name", "--zero", user], capture_output=True, text=True, check=False).stdout.split("\0")
+    return subprocess.run(
+        ["id", "--groups", "--name", "--zero", user], capture_output=True, text=True, check=False
+    ).stdout.split("\0")
 
 
 def public_keys(private_files: list[str]) -> list[str]:
     """Derives the public keys from the private ones, because the .pub files may be missing or outdated."""
-    derived = (subprocess.run(["ssh-keygen", "-y", "-f", file], capture_output=True, text=True, check=False) for file in private_files)
+    derived = (
+        subprocess.run(["ssh-keygen", "-y", "-f", file], capture_output=True, text=True, check=False)
+        for file in private_files
+    )
     return [" ".join(done.stdout.split()[:2]) for done in derived if done.returncode == 0]
 
 
@@ -72,17 +79,20 @@ def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     user, config, sshd = module.params["user"], read(CONFIG), module.get_bin_path("sshd", required=True)
 
-    # sshd -T reads the files, so it shows edits that the server has not loaded yet. Rolling back our drop-in would not undo those.
+    # sshd -T reads the files, so it shows edits that the server has not loaded yet. Rolling back our drop-in would not
+    # undo those.
     code, output, error = module.run_command([sshd, "-T", "-C", f"user={user}"])
     effective, ours, obstacle = parse(output), parse(config), ""
     if code != 0:
         obstacle = f"sshd rejects its configuration: {' '.join(error.split())}"
     elif name := excluding_list(effective, user, groups_of(user)):
         obstacle = f"{name} excludes {user}"
-    if overridden := [name for name in LOGIN_SETTINGS if code == 0 and name in ours and effective.get(name) != ours[name]]:
+    if overridden := [
+        name for name in LOGIN_SETTINGS if code == 0 and name in ours and effective.get(name) != ours[name]
+    ]:
         module.warn(
-            f"Another file overrides {', '.join(overridden)} of {CONFIG}, because sshd uses the first value that it reads. "
-            f"Find it with: grep -riE '{'|'.join(overridden)}|^Include' /etc/ssh/sshd_config*"
+            f"Another file overrides {', '.join(overridden)} of {CONFIG}, because sshd uses the first value that it "
+            f"reads. Find it with: grep -riE '{'|'.join(overridden)}|^Include' /etc/ssh/sshd_config*"
         )
 
     confirmed = parse(read(PENDING / CONFIG.name)) if PENDING.is_dir() else ours
@@ -92,7 +102,10 @@ def main() -> None:
         pending=PENDING.is_dir(),
         root_login=confirmed.get("permitrootlogin") == ["prohibit-password"],
         root_locked=any(line.startswith("root:!") for line in read(Path("/etc/shadow")).splitlines()),
-        has_penalties=module.run_command([sshd, "-t", "-f", "/dev/null", "-o", "PerSourcePenaltyExemptList=127.0.0.1"])[0] == 0,
+        has_penalties=module.run_command([sshd, "-t", "-f", "/dev/null", "-o", "PerSourcePenaltyExemptList=127.0.0.1"])[
+            0
+        ]
+        == 0,
         obstacle=obstacle,
         host_keys=public_keys(effective.get("hostkey", [])),
     )

@@ -1,9 +1,12 @@
-"""Queries `servers` for the epoch, cp and ap records of `domain`. A server that does not answer is a result, not an error.
+"""Queries `servers` for the epoch, cp and ap records of `domain`.
 
-Returns `answers`, with these keys for each server: server, answers (whether it answered every query), region, epoch, cp, ap and problem.
+A server that does not answer is a result, not an error.
 
-The control machine builds and parses the messages, and the host only sends them, with the module dns_failover_exchange. New hosts and those
-deployed by 0.2.0 have no dnspython, and a failover must not depend on a package mirror.
+Returns `answers`, with these keys for each server: server, answers (whether it answered every query), region, epoch,
+cp, ap and problem.
+
+The control machine builds and parses the messages, and the host only sends them, with the module dns_failover_exchange.
+New hosts and those deployed by 0.2.0 have no dnspython, and a failover must not depend on a package mirror.
 """
 
 from typing import Any
@@ -41,10 +44,14 @@ class ActionModule(ActionBase):
         arguments = dict(self._task.args)
         domain = arguments.pop("domain")
         try:
-            arguments["queries"] = [dns.message.make_query(f"{label}.{domain}", kind, flags=0).to_wire().hex() for label, kind in QUESTIONS]
+            arguments["queries"] = [
+                dns.message.make_query(f"{label}.{domain}", kind, flags=0).to_wire().hex() for label, kind in QUESTIONS
+            ]
         except dns.exception.DNSException as error:
             return {"failed": True, "msg": f"{domain} is not a valid domain: {error} Correct dns_failover_domain."}
-        result: dict[str, Any] = self._execute_module(module_name="dns_failover_exchange", module_args=arguments, task_vars=task_vars)
+        result: dict[str, Any] = self._execute_module(
+            module_name="dns_failover_exchange", module_args=arguments, task_vars=task_vars
+        )
         if "exchanges" in result:
             result["answers"] = [parse(domain, **exchange) for exchange in result.pop("exchanges")]
         return result

@@ -54,7 +54,9 @@ def query_server(server: str, params: dict[str, Any]) -> dict[str, Any]:
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.exit_json(changed=False, exchanges=[query_server(server, module.params) for server in module.params["servers"]])
+    module.exit_json(
+        changed=False, exchanges=[query_server(server, module.params) for server in module.params["servers"]]
+    )
 
 
 if __name__ == "__main__":

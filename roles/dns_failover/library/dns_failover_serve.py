@@ -36,9 +36,12 @@ ARGUMENT_SPEC = {
     "zone": {"type": "str", "required": True},  # text of the zone, with the placeholders @region@ and @epoch@
     "region": {"type": "str", "required": True},  # the region to move to, or the one to begin with
     "epoch": {"type": "int", "required": True},  # its epoch
-    "moves": {"type": "bool", "required": True},  # Whether to move to region and epoch. Otherwise they are only initial values.
-    "switchover": {"type": "bool", "default": False},  # until the next move, answer with whichever region has healthy edges
-    "known_region": {"type": "str", "default": ""},  # the region of the name server with the highest epoch; empty if unknown
+    # Whether to move to region and epoch. Otherwise they are only initial values.
+    "moves": {"type": "bool", "required": True},
+    # until the next move, answer with whichever region has healthy edges
+    "switchover": {"type": "bool", "default": False},
+    # the region of the name server with the highest epoch; empty if unknown
+    "known_region": {"type": "str", "default": ""},
     "known_epoch": {"type": "int", "default": -1},  # its epoch
 }
 
@@ -46,7 +49,8 @@ GDNSD = Path("/etc/gdnsd")
 HELD = Path("/etc/holdfast/dns_failover")
 RUNNING, ACTIVATING = ("active", "reloading"), "activating"
 CONFLICT_FIX = (
-    f"write it to {HELD}/state.json on the server that has the wrong one, then run playbooks/names.yml with --limit for that server."
+    f"write it to {HELD}/state.json on the server that has the wrong one, "
+    "then run playbooks/names.yml with --limit for that server."
 )
 
 
@@ -58,7 +62,8 @@ def read_held(path: Path) -> Held | None:
         return None
     except (ValueError, TypeError, KeyError):
         raise Refused(
-            f'{path} is damaged. Replace it with {{"region": "<name>", "epoch": <number>}}, using the TXT record of epoch.<domain> '
+            f'{path} is damaged. Replace it with {{"region": "<name>", "epoch": '
+            f"<number>}}, using the TXT record of epoch.<domain> "
             "from the other name server."
         ) from None
 
@@ -146,19 +151,27 @@ def check(domain: str, config: str, zone: str) -> None:
         (candidate / "zones" / domain).write_text(zone)
         run("gdnsd", "-c", str(candidate), "-S", "checkconf")
     except Refused as error:
-        raise Refused(f"gdnsd rejects the new files, so nothing was changed. Correct the dns_failover_* variables. {error}") from None
+        raise Refused(
+            f"gdnsd rejects the new files, so nothing was changed. Correct the dns_failover_* variables. {error}"
+        ) from None
     finally:
         shutil.rmtree(candidate, ignore_errors=True)
 
 
 def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = unit_state) -> dict[str, Any]:
-    """Installs the configuration and zone, makes gdnsd load them, and returns the module's result. Raises Refused or OSError."""
+    """Installs the configuration and zone, makes gdnsd load them, and returns the module's result.
+
+    Raises Refused or OSError.
+    """
     config_file, zone_file, state_file = GDNSD / "config", GDNSD / "zones" / given["domain"], HELD / "state.json"
     held = read_held(state_file)
     region, epoch = next_held(held, given, "this server", CONFLICT_FIX)
     zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
-    # The switchover flag is persisted, so that a deployment after an interrupted switchover does not send clients back to the old region.
-    switchover = given.get("switchover") or ((region, epoch) == held and json.loads(state_file.read_text()).get("switchover"))
+    # The switchover flag is persisted, so that a deployment after an interrupted switchover does not send clients back
+    # to the old region.
+    switchover = given.get("switchover") or (
+        (region, epoch) == held and json.loads(state_file.read_text()).get("switchover")
+    )
     if switchover:
         zone = re.sub(r"\d+/1 DYNA \w+!", "1/1 DYNA metafo!", zone)
     state = json.dumps({"region": region, "epoch": epoch} | ({"switchover": True} if switchover else {})) + "\n"
@@ -171,7 +184,13 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
         {"before": update.before[path] or "", "after": text, "before_header": str(path), "after_header": str(path)}
         for path, text in update.changed.items()
     ]
-    result = {"changed": bool(update.changed or stale), "region": region, "epoch": epoch, "switchover": bool(switchover), "diff": diff}
+    result = {
+        "changed": bool(update.changed or stale),
+        "region": region,
+        "epoch": epoch,
+        "switchover": bool(switchover),
+        "diff": diff,
+    }
     active_state = unit()
     if given["moves"] and active_state not in (*RUNNING, ACTIVATING):
         raise Refused("gdnsd is not running on this server. Start it: systemctl start gdnsd.")
@@ -190,7 +209,8 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
         with contextlib.suppress(Refused, subprocess.TimeoutExpired):
             load_files(active_state, action, moves=False)
         raise Refused(
-            f"{error}. The change was rolled back and the old records are still served. Check `journalctl -u gdnsd`, then try again."
+            f"{error}. The change was rolled back and the old records are still served. "
+            "Check `journalctl -u gdnsd`, then try again."
         ) from None
     update.clean_up()
     return result
@@ -206,7 +226,10 @@ def main() -> None:
     except Refused as error:
         module.fail_json(msg=str(error))
     except OSError as error:
-        what = f"{error.filename or f'A file in {GDNSD} or {HELD}'} cannot be written ({error.strerror}), so nothing was changed."
+        what = (
+            f"{error.filename or f'A file in {GDNSD} or {HELD}'} cannot be written ({error.strerror}), "
+            "so nothing was changed."
+        )
         module.fail_json(msg=f"{what} Free some disk space (`df -h /etc`), then try again.")
     module.exit_json(**result)
 

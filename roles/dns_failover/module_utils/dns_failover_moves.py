@@ -1,4 +1,7 @@
-"""Decides which region and epoch a name server stores, and when to refuse a move (a change of region). Shared by all DNS providers."""
+"""Decides which region and epoch a name server stores, and when to refuse a move (a change of region).
+
+Shared by all DNS providers.
+"""
 
 from __future__ import annotations
 
@@ -23,8 +26,9 @@ class Taken(Refused):
 def next_held(held: Held | None, given: dict[str, Any], holder: str, fix: str) -> Held:
     """The region and epoch to store next. Raises Refused or Taken.
 
-    ``given`` has the module's region, epoch, moves, known_region and known_epoch. The other two arguments are for error messages:
-    ``holder`` names the server that stores ``held``, and ``fix`` says how to resolve two regions at one epoch.
+    ``given`` has the module's region, epoch, moves, known_region and known_epoch. The other two arguments are for error
+    messages: ``holder`` names the server that stores ``held``, and ``fix`` says how to resolve two regions at one
+    epoch.
     """
     wanted = given["region"], given["epoch"]
     known = (given["known_region"], given["known_epoch"]) if given["known_region"] else None
@@ -32,15 +36,18 @@ def next_held(held: Held | None, given: dict[str, Any], holder: str, fix: str) -
 
 
 def _keep(held: Held | None, initial: Held, known: Held | None, holder: str, fix: str) -> Held:
-    """Without a move, keep the stored state. A server that is new or missed a move adopts the newer state of another."""
+    """Without a move, keep the stored state.
+
+    A server that is new or missed a move adopts the newer state of another.
+    """
     if known is None:
         return held or initial
     if held is None or held[1] < known[1]:
         return known
     if held[1] == known[1] and held[0] != known[0]:
         raise Refused(
-            f"{holder.capitalize()} holds region {held[0]} and another name server region {known[0]}, both at epoch {held[1]}. "
-            f"Find out which region is active; {fix}"
+            f"{holder.capitalize()} holds region {held[0]} and another name server region {known[0]}, "
+            f"both at epoch {held[1]}. Find out which region is active; {fix}"
         )
     return held
 
@@ -54,8 +61,9 @@ def _move(held: Held | None, wanted: Held, holder: str) -> Held:
         return wanted
     if epoch < held[1]:
         raise Taken(
-            f"Epoch {epoch} is below {held[1]}, which {holder} holds for region {held[0]}: someone has changed DNS since. "
-            f"Find out why; to change it again, use dns_failover_epoch {held[1] + 1} or higher.",
+            f"Epoch {epoch} is below {held[1]}, which {holder} holds for region {held[0]}: "
+            "someone has changed DNS since. Find out why; "
+            f"to change it again, use dns_failover_epoch {held[1] + 1} or higher.",
             held[1],
         )
     raise Taken(

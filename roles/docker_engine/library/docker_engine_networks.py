@@ -1,13 +1,13 @@
 #!/usr/bin/python
 """Finds which addresses the host would no longer reach, because Docker takes their networks for containers.
 
-Read-only; Docker need not be installed. Existing networks are read from the routing table, and future ones are predicted with the
-engine's own algorithm.
+Read-only; Docker need not be installed. Existing networks are read from the routing table, and future ones are
+predicted with the engine's own algorithm.
 The engine avoids directly routed networks and the host's name servers, but not networks behind a gateway.
 
 Returns:
-    refused (list): Addresses that a future network would shadow, and needed ones that recreated networks would shadow again. Each has
-        address, name and network (Docker's).
+    refused (list): Addresses that a future network would shadow, and needed ones that recreated networks would shadow
+        again. Each has address, name and network (Docker's).
     already (list): Addresses that are already shadowed, in the same format.
 """
 
@@ -56,7 +56,9 @@ def configured(path: Path) -> dict[str, Any]:
     except FileNotFoundError:
         return {}
     except ValueError as error:
-        raise InvalidConfig(f"{path} is not valid JSON ({error}), so Docker will not start. Fix or remove the file.") from None
+        raise InvalidConfig(
+            f"{path} is not valid JSON ({error}), so Docker will not start. Fix or remove the file."
+        ) from None
     if not isinstance(found, dict):
         raise InvalidConfig(f"{path} is not a JSON object, so Docker will not start. Fix or remove the file.")
     return found
@@ -78,12 +80,18 @@ def routes() -> tuple[dict[str, Network], list[Network]]:
 def name_servers(path: Path = Path("/etc/resolv.conf")) -> list[Network]:
     words = [line.split() for line in path.read_text().splitlines()] if path.exists() else []
     return [
-        found for word in words if word[:1] == ["nameserver"] and len(word) > 1 for found in [network(word[1].partition("%")[0])] if found
+        found
+        for word in words
+        if word[:1] == ["nameserver"] and len(word) > 1
+        for found in [network(word[1].partition("%")[0])]
+        if found
     ]
 
 
 def chosen(settings: dict[str, Any], bridge: bool, others: int, avoided: Iterable[Network]) -> list[Network]:
-    """Predicts the subnets that Docker allocates for its default bridge (if `bridge`) and for `others` more networks."""
+    """Predicts the subnets that Docker allocates for its default bridge (if `bridge`) and for `others` more
+    networks.
+    """
     found = [ipaddress.ip_network(settings["bip"], strict=False)] if settings.get("bip") else []
     count, avoided = others + (bridge or bool(found)), [each for each in avoided if each.version == 4]
     for pool in settings.get("default-address-pools") or POOLS:
@@ -124,7 +132,10 @@ def resolved(names: Iterable[str]) -> dict[str, list[Network]]:
 
 
 def ssh_client() -> list[str]:
-    """The client address of this SSH connection. Read from the ancestor processes, because sudo drops SSH_CONNECTION."""
+    """The client address of this SSH connection.
+
+    Read from the ancestor processes, because sudo drops SSH_CONNECTION.
+    """
     process = os.getpid()
     while process > 1:
         try:
@@ -139,7 +150,10 @@ def ssh_client() -> list[str]:
 
 
 def shadowed(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[dict[str, Any]]:
-    """The entries that lie inside a `taken` network. A wider one, such as 172.16.0.0/12, is ignored: its hosts may be anywhere."""
+    """The entries that lie inside a `taken` network.
+
+    A wider one, such as 172.16.0.0/12, is ignored: its hosts may be anywhere.
+    """
     given = [(entry, str(text)) for entry in reached for text in entry["networks"] if text]
     names = resolved(text for _, text in given if network(text) is None)
     found = []
@@ -147,14 +161,26 @@ def shadowed(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[di
         for address in [known] if (known := network(text)) else names.get(text, []):
             for dockers in taken:
                 if address.version == dockers.version and address.subnet_of(dockers):  # type: ignore[arg-type]
-                    found.append({"address": text, "name": entry["name"], "network": str(dockers), "needed": bool(entry.get("needed"))})
+                    found.append(
+                        {
+                            "address": text,
+                            "name": entry["name"],
+                            "network": str(dockers),
+                            "needed": bool(entry.get("needed")),
+                        }
+                    )
     return [one for index, one in enumerate(found) if one not in found[:index]]
 
 
 def look(
-    settings: dict[str, Any], others: int, reached: list[dict[str, Any]], existing: dict[str, Network], avoided: list[Network]
+    settings: dict[str, Any],
+    others: int,
+    reached: list[dict[str, Any]],
+    existing: dict[str, Network],
+    avoided: list[Network],
 ) -> dict[str, list[dict[str, Any]]]:
-    """Finds the addresses that Docker's networks would make unreachable, or already do: the module's results `refused` and `already`.
+    """Finds the addresses that Docker's networks would make unreachable, or already do: the module's results `refused`
+    and `already`.
 
     ``existing`` has Docker's current networks by interface.
     """

@@ -1,4 +1,5 @@
-"""Copies run records and drill reports in both directions between the control machine and a monitor, and updates their index pages.
+"""Copies run records and drill reports in both directions between the control machine and a monitor, and updates their
+index pages.
 
 Nothing else in a run's directory leaves the control machine: exports and logs can contain users' keys and values.
 
@@ -27,11 +28,15 @@ ABANDONED_SECONDS = 86400
 
 
 def is_final(run: Path) -> bool:
-    """Whether the run's files will no longer change. Only then are they uploaded, because a monitor keeps the first copy that it gets."""
+    """Whether the run's files will no longer change.
+
+    Only then are they uploaded, because a monitor keeps the first copy that it gets.
+    """
     record = run / "record.json"
     try:
         content: RunRecord = json.loads(record.read_bytes())
-        if content["ended"] or str(content.get("operator")).startswith("automatic@"):  # a host's record is final once downloaded
+        # a host's record is final once downloaded
+        if content["ended"] or str(content.get("operator")).startswith("automatic@"):
             return True
         return record.stat().st_mtime < time.time() - ABANDONED_SECONDS
     except (OSError, ValueError, KeyError, TypeError):
@@ -71,14 +76,18 @@ def store(root: Path, files: dict[str, str]) -> bool:
 class ActionModule(ActionBase):
     def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec({name: {"type": "str", "required": True} for name in ("local", "directory")})
+        _, arguments = self.validate_argument_spec(
+            {name: {"type": "str", "required": True} for name in ("local", "directory")}
+        )
         root = Path(arguments["local"]).expanduser()
 
         def exchange(known: list[str], files: dict[str, str]) -> dict[str, Any]:
             given = {"directory": arguments["directory"], "known": known, "files": files}
             result: dict[str, Any] = self._execute_module("run_records", given, task_vars=task_vars)
             if result.get("failed"):
-                raise AnsibleActionFail(f"Cannot use {arguments['directory']} for run records: {result.get('msg')}. Check the disk.")
+                raise AnsibleActionFail(
+                    f"Cannot use {arguments['directory']} for run records: {result.get('msg')}. Check the disk."
+                )
             return result
 
         try:
@@ -93,7 +102,9 @@ class ActionModule(ActionBase):
                     raise AnsibleActionFail(f"Cannot write the index of the run records: {error}")
             if missing:
                 uploads = [*filter(SHARED.fullmatch, missing), "index.html"]
-                exchange(shared_files(root), {name: (root / name).read_text("utf-8", errors="replace") for name in uploads})
+                exchange(
+                    shared_files(root), {name: (root / name).read_text("utf-8", errors="replace") for name in uploads}
+                )
         finally:
             self._remove_tmp_path(self._connection._shell.tmpdir)
         return {"changed": bool(missing)}

@@ -42,7 +42,9 @@ def write(path: Path, record: dict[str, Any]) -> None:
 
 
 def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[str]]:
-    """Returns the current and the revoked API token hashes after deploying `hashes`. If `hashes` is empty, both stay as they are.
+    """Returns the current and the revoked API token hashes after deploying `hashes`.
+
+    If `hashes` is empty, both stay as they are.
 
     Keeps only 12 digits of each hash, because every user can read the record.
     """
@@ -58,7 +60,8 @@ def main() -> None:
     history_path = path.with_name("deployed-tokens.json")
     record = read(path)
     if history := read(history_path):
-        record = history | {"time": 0} | record  # without a description, this host must not count as the latest deployment
+        # without a description, this host must not count as the latest deployment
+        record = history | {"time": 0} | record
     if module.params["checkout"] and not module.check_mode:
         updated, checked = token_history(record, module.params["tokens"]), module.params["checked"]
         if checked is not None and record.get("tokens", []) not in (checked.get("tokens", []), updated["tokens"]):

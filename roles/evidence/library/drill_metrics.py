@@ -2,7 +2,8 @@
 """Merges the latest drill results of all operators into one file for node_exporter's textfile collector.
 
 Keeps each runbook's latest drill and latest passed drill, by end time, from any control machine.
-The file is replaced atomically under an flock of its directory, so scrapes see no partial file and concurrent runs lose nothing.
+The file is replaced atomically under an flock of its directory, so scrapes see no partial file and concurrent runs lose
+nothing.
 
 Returns:
     path (str): The file.
@@ -36,7 +37,8 @@ GROUPS = {
     ),
     "holdfast_drill_last_run_timestamp_seconds": ("holdfast_drill_last_run_success",),
 }
-#: Ignore a timestamp that is more than this far in the future: it comes from a wrong clock, and would never be superseded.
+#: Ignore a timestamp that is more than this far in the future: it comes from a wrong clock, and would never be
+#: superseded.
 MAX_AHEAD_SECONDS = 3600
 Drills = dict[tuple[str, str], dict[str, str]]
 

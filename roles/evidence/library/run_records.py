@@ -20,7 +20,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 ARGUMENT_SPEC = {
     "directory": {"type": "path", "required": True},  # holds a subdirectory for each run
-    "known": {"type": "list", "elements": "str", "required": True},  # relative paths of the files that the control machine has
+    # relative paths of the files that the control machine has
+    "known": {"type": "list", "elements": "str", "required": True},
     "files": {"type": "dict", "default": {}},  # text to store by relative path
 }
 #: The glob for run directories, whose names start with a timestamp, and how many runs a monitor keeps.

@@ -1,17 +1,18 @@
 #!/usr/bin/python
 """A host's runbook lock or deployment lock, which records the current run and its last heartbeat.
 
-The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
-The other kind of lock in that directory can be named as a `rival`: while another run holds it, this lock is neither taken nor renewed.
+The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both
+take it. The other kind of lock in that directory can be named as a `rival`: while another run holds it, this lock is
+neither taken nor renewed.
 
-The runbook lock pauses automatic failover. A provisional lock does so only until `pause_until`, so that an abandoned run that has
-changed nothing does not leave the service unprotected. Renewing the lock removes that limit.
+The runbook lock pauses automatic failover. A provisional lock does so only until `pause_until`, so that an abandoned
+run that has changed nothing does not leave the service unprotected. Renewing the lock removes that limit.
 
 Returns:
     file (str): The lock file.
     provisional (bool): Whether the lock has `pause_until`.
-    lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds. The rival, if that is in the way.
-    rival (dict): The rival lock as it was found, or {}.
+    lock (dict): The lock afterwards: holder, runbook, run, pid, since, heartbeat, age_seconds. The rival, if that is in
+    the way. rival (dict): The rival lock as it was found, or {}.
     taken (bool): Whether it is this run's.
     taken_over (dict): The lock that was taken over, or {}.
 """
@@ -45,7 +46,8 @@ ARGUMENT_SPEC = {
     "rival": {"type": "path"},  # a lock file in the same directory that excludes this one
     "create_directory": {"type": "bool", "default": True},  # if false, a host without the directory is not locked
     "allows_failover": {"type": "bool", "default": False},  # whether automatic failover stays active meanwhile
-    "pause_seconds": {"type": "int", "default": 0},  # take a provisional lock, which pauses automatic failover for this long
+    # take a provisional lock, which pauses automatic failover for this long
+    "pause_seconds": {"type": "int", "default": 0},
 }
 
 
@@ -64,7 +66,14 @@ def read(path: Path) -> LockHolder:
     except FileNotFoundError:
         return {}
     except ValueError:
-        return {"holder": "unknown", "runbook": "unknown", "run": "unknown", "pid": 0, "heartbeat": 0.0, "since": "unknown"}
+        return {
+            "holder": "unknown",
+            "runbook": "unknown",
+            "run": "unknown",
+            "pid": 0,
+            "heartbeat": 0.0,
+            "since": "unknown",
+        }
     held["age_seconds"] = max(0, int(time.time() - held["heartbeat"]))
     return held
 
@@ -88,8 +97,13 @@ def is_provisional(lock: LockHolder) -> bool:
 
 
 def failed_over(path: Path, held: LockHolder) -> bool:
-    """Whether the agent began a takeover after a provisional lock's pause had ended. Its first step on a host is to save the roles."""
-    return is_provisional(held) and any(role.stat().st_mtime > held["pause_until"] for role in path.parent.glob("redis/*/role"))
+    """Whether the agent began a takeover after a provisional lock's pause had ended.
+
+    Its first step on a host is to save the roles.
+    """
+    return is_provisional(held) and any(
+        role.stat().st_mtime > held["pause_until"] for role in path.parent.glob("redis/*/role")
+    )
 
 
 def act(wanted: dict[str, Any], check: bool) -> Result:
@@ -144,11 +158,21 @@ def main() -> None:
             fcntl.flock(descriptor, fcntl.LOCK_EX)
         result = act(module.params, module.check_mode)
     if module.params["state"] == "renewed" and not result["taken"] and not module.check_mode:
-        holder = f"{result['lock']['holder']} ({result['lock']['runbook']})" if result["lock"] else "nobody (it was released)"
-        problem = f"This run has lost the lock; it belongs to {holder}. Find out what the other operator is doing before you continue."
+        holder = (
+            f"{result['lock']['holder']} ({result['lock']['runbook']})"
+            if result["lock"]
+            else "nobody (it was released)"
+        )
+        problem = (
+            f"This run has lost the lock; it belongs to {holder}. "
+            "Find out what the other operator is doing before you continue."
+        )
         module.fail_json(msg=problem, **result)
     if module.params["state"] == "renewed" and result["provisional"] and not module.check_mode:
-        problem = "An automatic failover began while this run was waiting, so its plan is out of date. Run `sudo holdfast health` here."
+        problem = (
+            "An automatic failover began while this run was waiting, so its plan is out of date. "
+            "Run `sudo holdfast health` here."
+        )
         module.fail_json(msg=problem, **result)
     module.exit_json(file=module.params["path"], **result)
 

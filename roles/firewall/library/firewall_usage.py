@@ -35,7 +35,9 @@ def listeners() -> list[dict[str, Any]]:
             if not is_loopback(address):
                 for number in range(int(first), int(last or first) + 1):
                     programs[protocol, number] = f"container {line.split()[0]}"
-    return [{"protocol": protocol, "port": port, "program": name} for (protocol, port), name in sorted(programs.items())]
+    return [
+        {"protocol": protocol, "port": port, "program": name} for (protocol, port), name in sorted(programs.items())
+    ]
 
 
 def connections() -> Iterator[tuple[str, str]]:

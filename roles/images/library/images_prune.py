@@ -64,18 +64,22 @@ def main() -> None:
         ids = sorted(set(docker(kind, "ls", "--quiet", "--no-trunc", *listing).split()))
         return list(json.loads(docker(kind, "inspect", *ids))) if ids else []
 
-    keep = {name.rpartition("@")[2] for name in module.params["keep"]} | {one["Image"] for one in inspect("container", "--all")}
+    keep = {name.rpartition("@")[2] for name in module.params["keep"]} | {
+        one["Image"] for one in inspect("container", "--all")
+    }
     if BACKUP_SETTINGS.exists():
         keep.add(json.loads(BACKUP_SETTINGS.read_text())["image"])
     unused = superseded(inspect("image"), module.params["registry"], keep)
     for image, names in () if module.check_mode else unused.items():
-        # Delete from the registry first. It cannot list untagged images, so after a failure a later run finds the image only by its local
-        # copy.
+        # Delete from the registry first. It cannot list untagged images, so after a failure a later run finds the image
+        # only by its local copy.
         for name in (name for name in names if "@" in name and module.params["username"]):
             try:
                 delete_manifest(name, module.params)
             except OSError as error:
-                module.fail_json(msg=f"Cannot delete {name} from the registry: {error}. Check systemctl status docker-registry.")
+                module.fail_json(
+                    msg=f"Cannot delete {name} from the registry: {error}. Check systemctl status docker-registry."
+                )
         docker("image", "rm", "--force", image)
     module.exit_json(changed=bool(unused), removed=[name for names in unused.values() for name in names])
 

@@ -61,7 +61,9 @@ class Host:
         self.nodes, self.images = set(wanted["nodes"]), set(wanted["images"])
         self.data, self.store = Path(wanted["data"]), Path(wanted["store"])
         self.containers = inspected("container", run("docker", "ps", "--all", "--quiet", "--no-trunc").split())
-        self.mounted = [Path(mount["Source"]) for one in self.containers for mount in one["Mounts"] if mount.get("Source")]
+        self.mounted = [
+            Path(mount["Source"]) for one in self.containers for mount in one["Mounts"] if mount.get("Source")
+        ]
 
     def leftovers(self) -> list[dict[str, Any]]:
         return [*self._directories(), *self._volumes(), *self._images()]
@@ -82,12 +84,22 @@ class Host:
                 yield self._directory(path, f"backups of {path.name}, which is not a node of this host")
 
     def _folders(self, parent: Path) -> list[Path]:
-        """The subdirectories that are not symlinks or mount points, and contain nothing that a container has mounted."""
+        """The subdirectories that are not symlinks or mount points, and contain nothing that a container has
+        mounted.
+        """
         # A temporary Redis mounts the whole staging directory, so any subdirectory may be in use.
         if not parent.is_dir() or (parent.name == STAGING and parent in self.mounted):
             return []
-        found = [path for path in sorted(parent.iterdir()) if path.is_dir() and not path.is_symlink() and not os.path.ismount(path)]
-        return [path for path in found if not any(used == path or path in used.parents for used in [*self.mounted, self.store])]
+        found = [
+            path
+            for path in sorted(parent.iterdir())
+            if path.is_dir() and not path.is_symlink() and not os.path.ismount(path)
+        ]
+        return [
+            path
+            for path in found
+            if not any(used == path or path in used.parents for used in [*self.mounted, self.store])
+        ]
 
     @staticmethod
     def _is_being_restored(parent: Path, node: str) -> bool:
@@ -103,19 +115,34 @@ class Host:
 
     @staticmethod
     def _directory(path: Path, what: str) -> dict[str, Any]:
-        return {"name": f"directory {path}", "what": what, "bytes": size_of(path), "days": int((time.time() - path.stat().st_mtime) / DAY)}
+        return {
+            "name": f"directory {path}",
+            "what": what,
+            "bytes": size_of(path),
+            "days": int((time.time() - path.stat().st_mtime) / DAY),
+        }
 
     def _volumes(self) -> Iterator[dict[str, Any]]:
         for one in inspected("volume", run("docker", "volume", "ls", "--quiet", "--filter", "dangling=true").split()):
             what = "unused volume"
-            yield {"name": f"volume {one['Name']}", "what": what, "bytes": size_of(Path(one["Mountpoint"])), "days": age(one["CreatedAt"])}
+            yield {
+                "name": f"volume {one['Name']}",
+                "what": what,
+                "bytes": size_of(Path(one["Mountpoint"])),
+                "days": age(one["CreatedAt"]),
+            }
 
     def _images(self) -> Iterator[dict[str, Any]]:
         used = {one["Image"] for one in self.containers}
         for one in inspected("image", sorted(set(run("docker", "image", "ls", "--quiet", "--no-trunc").split()))):
             if one["Id"] not in used and not self.images & set(one["RepoDigests"]):
                 name = ([*one["RepoDigests"], *one["RepoTags"], one["Id"]])[0]
-                yield {"name": f"image {name}", "what": "unused image", "bytes": one["Size"], "days": age(one["Created"])}
+                yield {
+                    "name": f"image {name}",
+                    "what": "unused image",
+                    "bytes": one["Size"],
+                    "days": age(one["Created"]),
+                }
 
     def remove(self, name: str) -> None:
         kind, what = name.split(" ", 1)
@@ -142,7 +169,10 @@ def main() -> None:
         found = host.leftovers()
         if unknown := [name for name in wanted["remove"] if name not in [one["name"] for one in found]]:
             module.fail_json(
-                msg=f"Not among the leftovers, or now in use: {', '.join(unknown)}. Nothing was removed. Name each exactly as listed."
+                msg=(
+                    f"Not among the leftovers, or now in use: {', '.join(unknown)}. Nothing was removed. "
+                    "Name each exactly as listed."
+                )
             )
         if not module.check_mode:
             for name in wanted["remove"]:

@@ -1,7 +1,8 @@
 """Checks monitoring_receivers on the control machine, and returns the text of monitoring_template_files by file name.
 
-It covers the common mistakes, so that they stop a run before a new host is changed. amtool checks the rest, once it is installed.
-It is an action because only an action sees the variable before Ansible evaluates it. No message quotes a value.
+It covers the common mistakes, so that they stop a run before a new host is changed. amtool checks the rest, once it is
+installed. It is an action because only an action sees the variable before Ansible evaluates it. No message quotes a
+value.
 """
 
 import runpy
@@ -32,7 +33,10 @@ class ActionModule(ActionBase):
         return {"changed": False, "templates": templates}
 
     def _evaluate(self, value: Any, path: str) -> Any:
-        """Evaluate one value at a time, to name the field that fails. Ansible's own error would print the lines around it."""
+        """Evaluate one value at a time, to name the field that fails.
+
+        Ansible's own error would print the lines around it.
+        """
         if isinstance(value, dict):
             return {key: self._evaluate(item, f"{path}.{key}") for key, item in value.items()}
         if isinstance(value, list):
@@ -42,8 +46,10 @@ class ActionModule(ActionBase):
             return self._templar.template(value)
         except (AnsibleTemplateSyntaxError, AnsibleUndefinedVariable) as error:
             raise Mistake(
-                f"Ansible cannot evaluate {path}: {error.message.rstrip('.')}. If this is a template for Alertmanager, put !unsafe "
-                "before it, as in title: !unsafe '{{ .CommonLabels.alertname }}'. Otherwise correct or define the variable."
+                f"Ansible cannot evaluate {path}: {error.message.rstrip('.')}. "
+                "If this is a template for Alertmanager, put !unsafe "
+                "before it, as in title: !unsafe '{{ .CommonLabels.alertname }}'. "
+                "Otherwise correct or define the variable."
             ) from None
         except AnsibleError as error:
             raise Mistake(f"Ansible cannot evaluate {path}: {error.message}") from None

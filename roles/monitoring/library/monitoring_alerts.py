@@ -22,13 +22,16 @@ ARGUMENT_SPEC = {
     "username": {"type": "str", "required": True},
     "password": {"type": "str", "required": True, "no_log": True},
     "ca_file": {"type": "path", "required": True},  # the CA that signed their certificates
-    "silence": {"type": "list", "elements": "str", "default": []},  # Regions. `none` is for alerts of no region. The heartbeat goes on.
+    # Regions. `none` is for alerts of no region. The heartbeat goes on.
+    "silence": {"type": "list", "elements": "str", "default": []},
     "seconds": {"type": "int", "default": 600},  # when the silence ends by itself
     "unsilence": {"type": "list", "elements": "str", "default": []},  # regions whose silences to expire
-    "resolve_seconds": {"type": "int", "default": 0},  # before that, how long to wait for the critical alerts under them to resolve
+    # before that, how long to wait for the critical alerts under them to resolve
+    "resolve_seconds": {"type": "int", "default": 0},
     "reason": {"type": "str", "default": "planned work"},  # the silence's comment
     "since": {"type": "str", "default": ""},  # A timestamp. Returns the alerts that fired since then.
-    "awaited": {"type": "list", "elements": "str", "default": []},  # alerts that must fire, such as `RegionUnseen east`; for two minutes
+    # alerts that must fire, such as `RegionUnseen east`; for two minutes
+    "awaited": {"type": "list", "elements": "str", "default": []},
 }
 
 AUTHOR = "holdfast"
@@ -46,8 +49,14 @@ def matchers(region: str) -> list[dict[str, Any]]:
 
 def silences_of(alertmanager: Monitor, region: str) -> list[str]:
     """The IDs of Holdfast's silences for the region. Those of operators are left alone."""
-    ours = [one for one in alertmanager.json("/api/v2/silences") if one["createdBy"] == AUTHOR and one["status"]["state"] != "expired"]
-    return [one["id"] for one in ours if sorted(one["matchers"], key=lambda matcher: matcher["name"]) == matchers(region)]
+    ours = [
+        one
+        for one in alertmanager.json("/api/v2/silences")
+        if one["createdBy"] == AUTHOR and one["status"]["state"] != "expired"
+    ]
+    return [
+        one["id"] for one in ours if sorted(one["matchers"], key=lambda matcher: matcher["name"]) == matchers(region)
+    ]
 
 
 def unsilence(alertmanager: Monitor, region: str, but: str = "") -> None:
@@ -83,7 +92,8 @@ def fired(prometheus: Monitor, since: float) -> dict[str, int]:
     """Returns {alert: seconds from ``since`` until it first fired}."""
     seconds = int(time.time() - since) + 1
     firing = 'ALERTS{alertname!="Watchdog", alertstate="firing"}'
-    query = f"min_over_time(timestamp({firing})[{seconds}s:5s]) unless {firing} @ {since:.3f}"  # excludes alerts already firing
+    # excludes alerts already firing
+    query = f"min_over_time(timestamp({firing})[{seconds}s:5s]) unless {firing} @ {since:.3f}"
     found: dict[str, int] = {}
     for labels, started in prometheus.ask(query):
         name = " ".join([labels["alertname"], *(labels[label] for label in IDENTIFYING_LABELS if label in labels)])
@@ -92,7 +102,10 @@ def fired(prometheus: Monitor, since: float) -> dict[str, int]:
 
 
 def seen_by_any(monitors: list[Monitor], since: float, awaited: list[str]) -> tuple[dict[str, int], list[str]]:
-    """Returns the alerts that fired, and the awaited ones that did not. Monitors may be partitioned, so the earliest report counts."""
+    """Returns the alerts that fired, and the awaited ones that did not.
+
+    Monitors may be partitioned, so the earliest report counts.
+    """
     end = time.monotonic() + AWAITED_SECONDS
     while True:
         found: dict[str, int] = {}
@@ -145,12 +158,16 @@ def main() -> None:
         # Alertmanagers gossip silences, but update each one in case they are partitioned.
         alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in addresses]
         create = partial(silence, seconds=given["seconds"], reason=given["reason"])
-        result["silences"] = dict(each(alertmanagers, lambda one: (one.url, [create(one, region) for region in given["silence"]])))
+        result["silences"] = dict(
+            each(alertmanagers, lambda one: (one.url, [create(one, region) for region in given["silence"]]))
+        )
         wait_until_resolved(alertmanagers, given["unsilence"], given["resolve_seconds"])
         for region in given["unsilence"]:
             each(alertmanagers, partial(unsilence, region=region))
     except (OSError, ValueError) as error:
-        module.fail_json(msg=f"Cannot query any monitor from the control machine ({error}). Run playbooks/verify.yml to check them.")
+        module.fail_json(
+            msg=f"Cannot query any monitor from the control machine ({error}). Run playbooks/verify.yml to check them."
+        )
     module.exit_json(**result)
 
 

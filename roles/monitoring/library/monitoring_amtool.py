@@ -22,7 +22,12 @@ ARGUMENT_SPEC = {
 }
 
 LABELS = {"alertname": "NodeDown", "severity": "warning", "region": "east", "instance": "a1"}
-ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "https://monitor/alerts.html"}
+ANNOTATIONS = {
+    "summary": "A node is down.",
+    "notice": "None.",
+    "first": "holdfast health",
+    "runbook_url": "https://monitor/alerts.html",
+}
 #: The sample notification that templates are test-rendered with.
 SAMPLE = {
     "status": "firing",
@@ -58,7 +63,9 @@ class Amtool:
         return self._run("template", "render", "--template.data=sample.json", *self.globs, *field)
 
     def _run(self, *arguments: str) -> str:
-        done = subprocess.run(["amtool", *arguments], cwd=self.directory, capture_output=True, encoding="utf-8", errors="replace")
+        done = subprocess.run(
+            ["amtool", *arguments], cwd=self.directory, capture_output=True, encoding="utf-8", errors="replace"
+        )
         if done.returncode == 0:
             return ""
         error = done.stdout.partition("FAILED:")[2] or done.stderr.removeprefix("amtool: error:")
@@ -71,12 +78,20 @@ def errors(amtool: Amtool, receivers: list[Receiver]) -> Iterator[str]:
         yield f"amtool rejects a file of monitoring_template_files: {error}."
         return
     for receiver in receivers:
-        owner = "monitoring_heartbeat_url" if receiver["name"] == "heartbeat" else f"receiver {receiver['name']} of monitoring_receivers"
+        owner = (
+            "monitoring_heartbeat_url"
+            if receiver["name"] == "heartbeat"
+            else f"receiver {receiver['name']} of monitoring_receivers"
+        )
         for kind, index, config in integrations(receiver):
             found = {f"{kind}[{index}]": amtool.check({"name": receiver["name"], kind: [config]})}
             # Render each template too: check-config ignores them, and Alertmanager drops an alert whose template fails.
-            found |= {path: amtool.render(text) for path, text in leaves(config, f"{kind}[{index}]") if "{{" in str(text)}
-            yield from (f"amtool rejects {owner}, {path}: {redact(error, receiver)}." for path, error in found.items() if error)
+            found |= {
+                path: amtool.render(text) for path, text in leaves(config, f"{kind}[{index}]") if "{{" in str(text)
+            }
+            yield from (
+                f"amtool rejects {owner}, {path}: {redact(error, receiver)}." for path, error in found.items() if error
+            )
 
 
 def main() -> None:
@@ -86,7 +101,9 @@ def main() -> None:
             amtool = Amtool(Path(directory), json.loads(module.params["templates"]))
             found = list(errors(amtool, json.loads(module.params["receivers"])))
         if found:
-            module.fail_json(msg=" ".join([*found, "Correct the inventory (docs/monitoring.md has examples), then run this again."]))
+            module.fail_json(
+                msg=" ".join([*found, "Correct the inventory (docs/monitoring.md has examples), then run this again."])
+            )
     module.exit_json(changed=False, checked=bool(shutil.which("amtool")))
 
 

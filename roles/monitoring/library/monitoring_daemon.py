@@ -1,6 +1,7 @@
 """An Ansible module that brings a daemon in line with its files: restart or reload, then wait until it is ready.
 
-It compares the files with those that it last applied. Unlike a handler, that also catches what another role or an interrupted run wrote.
+It compares the files with those that it last applied. Unlike a handler, that also catches what another role or an
+interrupted run wrote.
 """
 
 import glob
@@ -16,8 +17,10 @@ from ansible.module_utils.monitoring_ask import Monitor
 
 ARGUMENT_SPEC = {
     "unit": {"type": "str", "required": True},  # the systemd unit
-    "startup_files": {"type": "list", "elements": "str", "required": True},  # patterns of the files that it reads only at startup
-    "reload_files": {"type": "list", "elements": "str", "required": True},  # patterns of the files that a reload applies
+    # patterns of the files that it reads only at startup
+    "startup_files": {"type": "list", "elements": "str", "required": True},
+    # patterns of the files that a reload applies
+    "reload_files": {"type": "list", "elements": "str", "required": True},
     "state_file": {"type": "path", "required": True},  # where to record what was applied
     "ready_url": {"type": "str", "required": True},  # answers with 200 when the daemon is ready
     "username": {"type": "str", "required": True},
@@ -36,8 +39,9 @@ class Failed(Exception):
 def fingerprint(patterns: list[str]) -> str:
     """Hashes the paths, contents and modification times of the matching files.
 
-    The times reveal a package that was purged and reinstalled: its daemon runs with the defaults, even if the files were since rewritten
-    with the same content. They are whole seconds, because a host restored from an image or a tar archive keeps no more.
+    The times reveal a package that was purged and reinstalled: its daemon runs with the defaults, even if the files
+    were since rewritten with the same content. They are whole seconds, because a host restored from an image or a tar
+    archive keeps no more.
     """
     digest = hashlib.sha256()
     for path in sorted(Path(name) for pattern in patterns for name in glob.glob(pattern)):
@@ -93,7 +97,9 @@ def main() -> None:
     try:
         action = apply(unit, given["startup_files"], given["reload_files"], Path(given["state_file"]), ready)
     except Failed as error:
-        module.fail_json(msg=f"{unit} did not come up: {error}. For the cause, run on this host: journalctl -u {unit} -n 50")
+        module.fail_json(
+            msg=f"{unit} did not come up: {error}. For the cause, run on this host: journalctl -u {unit} -n 50"
+        )
     module.exit_json(changed=bool(action), action=action)
 
 

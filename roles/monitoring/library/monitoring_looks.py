@@ -32,7 +32,10 @@ CheckResult = tuple[list[str], str]
 
 
 def scrapes(monitor: Monitor) -> CheckResult:
-    """Checks that all targets are scraped. A target fails only if it was down for all of WINDOW, so that one slow scrape does not count."""
+    """Checks that all targets are scraped.
+
+    A target fails only if it was down for all of WINDOW, so that one slow scrape does not count.
+    """
     gone = [labels for labels, _ in monitor.ask(f"max_over_time(up[{WINDOW}]) == 0")]
     silent: dict[str, str] = {}
     for target in monitor.json("/api/v1/targets?state=active")["data"]["activeTargets"]:
@@ -64,8 +67,13 @@ def delivers(monitor: Monitor, has_receivers: bool) -> CheckResult:
 
 
 def logs(monitor: Monitor, hosts: list[str]) -> CheckResult:
-    ages = {labels["host"]: age for labels, age in monitor.ask("time() - max by (host) (holdfast_logs_last_line_timestamp_seconds)")}
-    late = {host: f"sent its last line {ages[host] / 60:.0f} min ago" if host in ages else "sent no logs" for host in hosts}
+    ages = {
+        labels["host"]: age
+        for labels, age in monitor.ask("time() - max by (host) (holdfast_logs_last_line_timestamp_seconds)")
+    }
+    late = {
+        host: f"sent its last line {ages[host] / 60:.0f} min ago" if host in ages else "sent no logs" for host in hosts
+    }
     late = {host: problem for host, problem in late.items() if ages.get(host, LOG_SECONDS) >= LOG_SECONDS}
     return [
         f"{host} {problem}: journalctl -u holdfast-logs-send there" for host, problem in late.items()
@@ -79,7 +87,9 @@ def clocks(monitor: Monitor) -> CheckResult:
     """
     offset = 'abs(node_time_seconds{job="host"} - timestamp(node_time_seconds{job="host"}))'
     off = monitor.ask(f"min_over_time({offset}[{WINDOW}:5s]) > {CLOCK_SECONDS}")
-    problems = [f"the clock of {labels['instance']} is {seconds:.0f} s off from this monitor's" for labels, seconds in off]
+    problems = [
+        f"the clock of {labels['instance']} is {seconds:.0f} s off from this monitor's" for labels, seconds in off
+    ]
     return problems, f"no clock is more than {CLOCK_SECONDS} s off"
 
 
@@ -126,7 +136,9 @@ def items(given: dict[str, Any]) -> list[dict[str, Any]]:
             problems, evidence = check()
         except (OSError, ValueError, KeyError) as error:  # no response, or a malformed one
             problems, evidence = [f"cannot query {given['url']}: {error}"], ""
-        found.append({"section": section, "item": name, "passed": not problems, "evidence": "; ".join(problems) or evidence})
+        found.append(
+            {"section": section, "item": name, "passed": not problems, "evidence": "; ".join(problems) or evidence}
+        )
     return found
 
 

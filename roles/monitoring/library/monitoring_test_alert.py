@@ -1,7 +1,8 @@
-"""An Ansible module that sends a test alert through each receiver of the running Alertmanager, by the routes that real alerts take.
+"""An Ansible module that sends a test alert through each receiver of the running Alertmanager, by the routes that real
+alerts take.
 
-Alertmanager has no API for the result of a notification. Its request counters tell the result, and its journal the cause of a failure.
-Fails unless all receivers accept the alert.
+Alertmanager has no API for the result of a notification. Its request counters tell the result, and its journal the
+cause of a failure. Fails unless all receivers accept the alert.
 
 Returns:
     delivered (dict): Receiver -> whether each of its integrations accepted the alert.
@@ -33,13 +34,16 @@ ARGUMENT_SPEC = {
 
 UNIT = "prometheus-alertmanager"
 JOURNAL = f"journalctl -u {UNIT} -n 50"
-#: The second monitor of a cluster waits 15 s for the first, and one that has just started waits for the cluster to settle.
+#: The second monitor of a cluster waits 15 s for the first, and one that has just started waits for the cluster to
+#: settle.
 WAIT_SECONDS = 60
 #: Long enough for a pager to ring before the alert resolves itself.
 FIRING_SECONDS = 300
 #: Backdate the test alert, because Alertmanager sends an alert at once if it is older than the route's group_wait.
 BACKDATED_SECONDS = 600
-COUNTER = re.compile(r'^alertmanager_notification_requests(_failed)?_total\{integration="(\w+)",receiver_name="(\w+)"\} (\S+)$', re.M)
+COUNTER = re.compile(
+    r'^alertmanager_notification_requests(_failed)?_total\{integration="(\w+)",receiver_name="(\w+)"\} (\S+)$', re.M
+)
 
 Alert = dict[str, Any]
 #: (receiver, integration, whether it counts only failed requests) -> requests
@@ -55,10 +59,16 @@ def make_alert(receiver: str, monitor: str, run: str) -> Alert:
 
     A unique region label puts the test alert in its own group, so it joins no open incident and nothing inhibits it.
     """
-    routed = {"alertname": "Watchdog", "severity": "none"} if receiver == "heartbeat" else {"alertname": "TestAlert", "severity": receiver}
+    routed = (
+        {"alertname": "Watchdog", "severity": "none"}
+        if receiver == "heartbeat"
+        else {"alertname": "TestAlert", "severity": receiver}
+    )
     return {
         "labels": routed | {"region": f"test-{run}"},
-        "annotations": {"summary": f"Test of the receiver {receiver} from {monitor}. Nothing is wrong; it resolves in five minutes."},
+        "annotations": {
+            "summary": f"Test of the receiver {receiver} from {monitor}. Nothing is wrong; it resolves in five minutes."
+        },
         "startsAt": timestamp(-BACKDATED_SECONDS),
         "endsAt": timestamp(FIRING_SECONDS),
     }
@@ -73,8 +83,16 @@ def logged_cause(receiver: Receiver, kind: str, since: float) -> str:
     command = ["journalctl", "--unit", UNIT, "--since", f"@{int(since)}", "--output", "cat", "--no-pager"]
     journal = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace").stdout
     about = re.compile(rf"{receiver['name']}(/| integration=){kind}\[")
-    causes = [found[1] for line in journal.splitlines() if about.search(line) and (found := re.search(r' err="?(.*?)"?$', line))]
-    return redact(causes[-1].replace('\\"', '"'), receiver)[:500] if causes else f"for the cause, run on the monitor: {JOURNAL}"
+    causes = [
+        found[1]
+        for line in journal.splitlines()
+        if about.search(line) and (found := re.search(r' err="?(.*?)"?$', line))
+    ]
+    return (
+        redact(causes[-1].replace('\\"', '"'), receiver)[:500]
+        if causes
+        else f"for the cause, run on the monitor: {JOURNAL}"
+    )
 
 
 def failure(receiver: Receiver, made: Requests, silences: list[str], since: float) -> str | None:
@@ -93,7 +111,10 @@ def failure(receiver: Receiver, made: Requests, silences: list[str], since: floa
 
 
 def send(alertmanager: Monitor, monitor: str, receivers: list[Receiver]) -> dict[str, str]:
-    """Return receiver -> why it did not get the alert, or "" if it did. Raises OSError or ValueError if Alertmanager does not answer."""
+    """Return receiver -> why it did not get the alert, or "" if it did.
+
+    Raises OSError or ValueError if Alertmanager does not answer.
+    """
     run, since, deadline = secrets.token_hex(3), time.time(), time.monotonic() + WAIT_SECONDS
     alerts = {receiver["name"]: make_alert(receiver["name"], monitor, run) for receiver in receivers}
     before = requests(alertmanager)
@@ -103,16 +124,24 @@ def send(alertmanager: Monitor, monitor: str, receivers: list[Receiver]) -> dict
     while None in results.values() and time.monotonic() < deadline:
         time.sleep(0.25)
         earlier, last = last, requests(alertmanager)
-        # Alertmanager counts a request before it counts that request's failure, so take the failures from the later reading.
+        # Alertmanager counts a request before it counts that request's failure, so take the failures from the later
+        # reading.
         made = Counter({key: (last if key[2] else earlier)[key] - before[key] for key in last})
         active = alertmanager.json(f"/api/v2/alerts?filter=region%3D%22test-{run}%22")
         for receiver in receivers:
             name = receiver["name"]
-            silences = [one for alert in active if alert["labels"] == alerts[name]["labels"] for one in alert["status"]["silencedBy"]]
+            silences = [
+                one
+                for alert in active
+                if alert["labels"] == alerts[name]["labels"]
+                for one in alert["status"]["silencedBy"]
+            ]
             if results[name] is None:
                 results[name] = failure(receiver, made, silences, since)
     # Resolve failed test alerts and the test heartbeat now, or Alertmanager would keep sending them.
-    if ended := [alert | {"endsAt": timestamp(0)} for name, alert in alerts.items() if results[name] != "" or name == "heartbeat"]:
+    if ended := [
+        alert | {"endsAt": timestamp(0)} for name, alert in alerts.items() if results[name] != "" or name == "heartbeat"
+    ]:
         alertmanager.page("/api/v2/alerts", "POST", ended)
     late = f"no answer within {WAIT_SECONDS} s. Check that the monitor can reach it, and run there: {JOURNAL}"
     return {name: late if result is None else result for name, result in results.items()}
@@ -125,8 +154,15 @@ def main() -> None:
         alertmanager = Monitor(given["url"], given["username"], given["password"], given["ca_file"])
         failures = send(alertmanager, given["name"], json.loads(given["receivers"]))
     except (OSError, ValueError) as error:
-        module.fail_json(msg=f"Alertmanager does not answer at {given['url']} ({error}). For the cause, run on the monitor: {JOURNAL}")
-    report = [f"{name}: NOT delivered: {reason}" if reason else f"{name}: delivered" for name, reason in failures.items()]
+        module.fail_json(
+            msg=(
+                f"Alertmanager does not answer at {given['url']} ({error}). For the cause, run on the monitor: "
+                f"{JOURNAL}"
+            )
+        )
+    report = [
+        f"{name}: NOT delivered: {reason}" if reason else f"{name}: delivered" for name, reason in failures.items()
+    ]
     delivered = {name: not reason for name, reason in failures.items()}
     if not all(delivered.values()):
         module.fail_json(msg="\n".join(report), delivered=delivered)

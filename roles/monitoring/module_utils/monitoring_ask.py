@@ -13,7 +13,8 @@ SECONDS = 20
 class Monitor:
     def __init__(self, url: str, username: str, password: str, ca_file: str) -> None:
         self.url = url
-        # Ignore proxy environment variables: the monitors are our own hosts, and Python does not support networks in no_proxy.
+        # Ignore proxy environment variables: the monitors are our own hosts, and Python does not support networks in
+        # no_proxy.
         secure = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=ca_file or None))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), secure)
         self.login = "Basic " + base64.b64encode(f"{username}:{password}".encode()).decode()

@@ -10,7 +10,8 @@ Receiver = dict[str, Any]
 
 #: Fields whose values are secret. That includes URLs: a webhook's path is its password.
 SECRET_FIELD = re.compile(r"url|key|token|pass|secret|credentials|http_headers|proxy_connect_header")
-#: Parts of a secret that are shorter than this are not redacted, because they are ordinary words such as `api` or `hooks`.
+#: Parts of a secret that are shorter than this are not redacted, because they are ordinary words such as `api` or
+#: `hooks`.
 SHORTEST_PART = 6
 HIDDEN = "<secret>"
 
@@ -36,14 +37,23 @@ def leaves(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
 
 
 def redact(message: str, receiver: Receiver) -> str:
-    """Remove the receiver's secrets from a message of Alertmanager: whole, quoted, or in parts, as a server's reply may echo them."""
+    """Remove the receiver's secrets from a message of Alertmanager: whole, quoted, or in parts, as a server's reply may
+    echo them.
+    """
     secrets: set[str] = set()
     for path, value in leaves(receiver):
         if isinstance(value, str) and value and SECRET_FIELD.search(path) and not path.endswith("_file"):
             secrets |= {value, json.dumps(value, ensure_ascii=False)[1:-1]}
-            rest = re.sub(r"^\w+://([^/@]*@)?[^/?]*", r"\1", value)  # leave the host name readable: it explains most errors
-            secrets |= {part for form in (rest, unquote(rest)) for part in re.findall(r"[\w.~+%-]+", form) if len(part) >= SHORTEST_PART}
+            # leave the host name readable: it explains most errors
+            rest = re.sub(r"^\w+://([^/@]*@)?[^/?]*", r"\1", value)
+            secrets |= {
+                part
+                for form in (rest, unquote(rest))
+                for part in re.findall(r"[\w.~+%-]+", form)
+                if len(part) >= SHORTEST_PART
+            }
     for secret in sorted(secrets, key=len, reverse=True):
         pattern = re.escape(secret) if len(secret) >= SHORTEST_PART else rf"(?<!\w){re.escape(secret)}(?!\w)"
         message = re.sub(pattern, HIDDEN, message, flags=re.IGNORECASE)
-    return re.sub(r"(cannot unmarshal !!\w+) `.*?` into", r"\1 into", message)  # the YAML parser quotes the start of a value
+    # the YAML parser quotes the start of a value
+    return re.sub(r"(cannot unmarshal !!\w+) `.*?` into", r"\1 into", message)

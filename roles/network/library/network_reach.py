@@ -22,9 +22,11 @@ from concurrent.futures import ThreadPoolExecutor
 from ansible.module_utils.basic import AnsibleModule
 
 ARGUMENT_SPEC = {
-    "hosts": {"type": "dict", "required": True},  # name of each host: its address, its port (0: as ssh has it), ssh's arguments
+    # name of each host: its address, its port (0: as ssh has it), ssh's arguments
+    "hosts": {"type": "dict", "required": True},
     "seconds": {"type": "float", "default": 2.0},  # how long a host may take to send the first bytes
-    "seconds_through_others": {"type": "float", "default": 8.0},  # the same for hosts that are reached through another one
+    # the same for hosts that are reached through another one
+    "seconds_through_others": {"type": "float", "default": 8.0},
 }
 
 #: ssh logs one of these on the server's first line, even if that is a refusal such as "Not allowed at this time".
@@ -32,11 +34,18 @@ GREETED = (b"Remote protocol version", b"banner line")
 
 
 def resolve_route(address: str, port: int, arguments: Sequence[str]) -> tuple[str, int, bool]:
-    """The address and port that ssh would use, and whether it uses a proxy. Falls back to the arguments if ssh cannot run."""
+    """The address and port that ssh would use, and whether it uses a proxy.
+
+    Falls back to the arguments if ssh cannot run.
+    """
     given = ["-p", str(port)] if port else []
     try:
         done = subprocess.run(
-            ["ssh", *arguments, *given, "-G", address], capture_output=True, text=True, timeout=5, stdin=subprocess.DEVNULL
+            ["ssh", *arguments, *given, "-G", address],
+            capture_output=True,
+            text=True,
+            timeout=5,
+            stdin=subprocess.DEVNULL,
         )
     except (OSError, subprocess.TimeoutExpired):
         return address, port or 22, False
@@ -56,11 +65,26 @@ def greets(address: str, port: int, seconds: float) -> bool:
 
 def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float) -> bool:
     """Like ``greets``, but over a new ssh connection through the proxy. Disconnects before authentication."""
-    # Use LogLevel instead of -v: ssh passes -v on to the jump connection, and the jump host's banner would then match. These options come
-    # first, because ssh uses an option's first value.
-    options = ["LogLevel=DEBUG1", "BatchMode=yes", "ControlMaster=no", "ControlPath=none", "PreferredAuthentications=none"]
-    command = ["ssh", *(f"-o{option}" for option in options), *arguments, *(["-p", str(port)] if port else []), address, "true"]
-    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)
+    # Use LogLevel instead of -v: ssh passes -v on to the jump connection, and the jump host's banner would then match.
+    # These options come first, because ssh uses an option's first value.
+    options = [
+        "LogLevel=DEBUG1",
+        "BatchMode=yes",
+        "ControlMaster=no",
+        "ControlPath=none",
+        "PreferredAuthentications=none",
+    ]
+    command = [
+        "ssh",
+        *(f"-o{option}" for option in options),
+        *arguments,
+        *(["-p", str(port)] if port else []),
+        address,
+        "true",
+    ]
+    process = subprocess.Popen(
+        command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True
+    )
     assert process.stderr  # noqa: S101 - narrows the type
 
     def stop() -> None:
@@ -80,7 +104,9 @@ def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float
         process.stderr.close()
 
 
-def answers(address: str, port: int = 0, arguments: Sequence[str] = (), *, seconds: float = 2, seconds_through_others: float = 8) -> bool:
+def answers(
+    address: str, port: int = 0, arguments: Sequence[str] = (), *, seconds: float = 2, seconds_through_others: float = 8
+) -> bool:
     real, real_port, proxied = resolve_route(address, port, arguments)
     return greets_ssh(address, port, arguments, seconds_through_others) if proxied else greets(real, real_port, seconds)
 

@@ -4,8 +4,8 @@
 Read-only.
 
 Returns:
-    state (dict): interfaces (IPv4 addresses, without loopback), ssh_key (Ed25519, or empty), firewalled (by role firewall), isolated
-        (by a drill), deployed (it has certificates).
+    state (dict): interfaces (IPv4 addresses, without loopback), ssh_key (Ed25519, or empty), firewalled (by role
+        firewall), isolated (by a drill), deployed (it has certificates).
 """
 
 import re
@@ -16,7 +16,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 def main() -> None:
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    # Read the local addresses from the routing table. A test bind would always succeed, because role baseline sets ip_nonlocal_bind.
+    # Read the local addresses from the routing table. A test bind would always succeed, because role baseline sets
+    # ip_nonlocal_bind.
     local = re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())
     key = Path("/etc/ssh/ssh_host_ed25519_key.pub")
     state = {

@@ -35,11 +35,17 @@ class ActionModule(ActionBase):
         if found.get("failed"):
             return found
 
-        request = {name: given[name] for name in ("host", "names", "lifetime", "renew_before")} | {"public_keys": found["public_keys"]}
+        request = {name: given[name] for name in ("host", "names", "lifetime", "renew_before")} | {
+            "public_keys": found["public_keys"]
+        }
         try:
             signed, ends = Authority(given).issue(request, found["certificates"], int(time.time()))
         except (OSError, ValueError) as error:
             raise AnsibleActionFail(f"Cannot sign the certificates of {given['host']}: {error}") from None
 
         written = self._execute_module("pki_files", files | {"write": signed}, task_vars=task_vars) if signed else {}
-        return written if written.get("failed") else {"changed": bool(signed), "signed": sorted(signed), "request": request, "ends": ends}
+        return (
+            written
+            if written.get("failed")
+            else {"changed": bool(signed), "signed": sorted(signed), "request": request, "ends": ends}
+        )

@@ -31,7 +31,13 @@ class ActionModule(ActionBase):
         if result.get("failed"):
             return result
 
-        issued = [one for one in given["issued"] if one.get("request", {}).get("host") in given["hosts"] and one["ends"]]
+        issued = [
+            one for one in given["issued"] if one.get("request", {}).get("host") in given["hosts"] and one["ends"]
+        ]
         signed = Authority(given).refill(issued, result["stored"], int(time.time()), given["seconds"])
         written = self._execute_module("pki_store", store | {"write": signed}, task_vars=task_vars) if signed else {}
-        return written if written.get("failed") else {"changed": result["changed"] or bool(signed), "signed": sorted(signed)}
+        return (
+            written
+            if written.get("failed")
+            else {"changed": result["changed"] or bool(signed), "signed": sorted(signed)}
+        )

@@ -12,7 +12,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 ARGUMENT_SPEC = {
     "directory": {"type": "path", "required": True},  # has a directory for each service
     "stem": {"type": "str", "required": True},  # the name of the key and certificate files without .key and .crt
-    "services": {"type": "list", "elements": "str", "required": True},  # The services. In check mode some may have no key yet.
+    # The services. In check mode some may have no key yet.
+    "services": {"type": "list", "elements": "str", "required": True},
     "write": {"type": "dict", "default": {}},  # new certificates by service
 }
 

@@ -4,10 +4,10 @@
 Needs only restic. A repository that cannot be read is a result, not a failure.
 
 Returns:
-    backups (list): For each node its host and name, and either problem, kind (the exception's class) and fix, or listing (a digest of
-        the snapshot IDs), uploaded (Unix time of the newest snapshot) and, with contents, newest and chosen. These two are backup sets
-        with moment and facts; chosen is the first that covers to, or null. With them comes certificate: the edges' chain from an ACME
-        server, or empty.
+    backups (list): For each node its host and name, and either problem, kind (the exception's class) and fix, or
+        listing (a digest of the snapshot IDs), uploaded (Unix time of the newest snapshot) and, with contents, newest
+        and chosen. These two are backup sets with moment and facts; chosen is the first that covers to, or null. With
+        them comes certificate: the edges' chain from an ACME server, or empty.
 """
 
 from __future__ import annotations
@@ -27,18 +27,22 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.holdfast_repository import Damaged, Empty, RepositoryError, opened, seconds
 
 PLAIN_ACCESS = {name: {"type": "str", "no_log": False} for name in ("repository", "host_keys", "ca")}
-SECRET_ACCESS = {name: {"type": "str", "no_log": True} for name in ("repository_password", "s3_key_id", "s3_secret_key", "ssh_key")}
+SECRET_ACCESS = {
+    name: {"type": "str", "no_log": True} for name in ("repository_password", "s3_key_id", "s3_secret_key", "ssh_key")
+}
 ARGUMENT_SPEC = {
     # The repository's address and credentials, as the lookup recovery_kit gives them.
     "access": {"type": "dict", "required": True, "options": PLAIN_ACCESS | SECRET_ACCESS},
-    "nodes": {"type": "list", "elements": "dict", "required": True},  # the nodes of both regions, each with name and host
+    # the nodes of both regions, each with name and host
+    "nodes": {"type": "list", "elements": "dict", "required": True},
     "to": {"type": "str", "default": "newest"},  # a time such as 2026-05-01T10:14:59Z, or newest
     "contents": {"type": "bool", "default": True},  # whether to read the backups, or only list them
-    "earlier": {"type": "list", "elements": "dict", "default": []},  # an earlier result, which is reused where the snapshots are the same
+    # an earlier result, which is reused where the snapshots are the same
+    "earlier": {"type": "list", "elements": "dict", "default": []},
 }
 
-#: Snapshots up to this size are verified now. Larger ones are verified during the restore, because a second download would delay the
-#: recovery.
+#: Snapshots up to this size are verified now. Larger ones are verified during the restore, because a second download
+#: would delay the recovery.
 CHECKED_BYTES = 64 << 20
 FACTS = ("guard", "role", "keys", "sentinel")
 CERTIFICATE = r"-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----\n"
@@ -52,7 +56,8 @@ Record = dict[str, Any]
 
 
 def download(repository: Any, snapshot: Record, verify: bool) -> tuple[list[Record], str]:
-    """Downloads a snapshot's backup sets (app/src/holdfast/backup/sets.py), oldest first, and the edge's certificate chain.
+    """Downloads a snapshot's backup sets (app/src/holdfast/backup/sets.py), oldest first, and the edge's certificate
+    chain.
 
     Without `verify`, damaged packs are skipped.
     """
@@ -83,7 +88,12 @@ def choose(repository: Any, snapshots: list[Record], to: str) -> Record:
         return found | {"chosen": sets[-1]}
     # Try two snapshots: the first one uploaded after the target time may hold data that was collected before that time.
     later = [snapshot for snapshot in snapshots if seconds(snapshot["time"]) > seconds(to)][:2]
-    covering = (made for snapshot in later for made in download(repository, snapshot, verify=True)[0] if made["moment"] >= seconds(to))
+    covering = (
+        made
+        for snapshot in later
+        for made in download(repository, snapshot, verify=True)[0]
+        if made["moment"] >= seconds(to)
+    )
     return found | {"chosen": next(covering, None)}
 
 
@@ -105,11 +115,16 @@ def survey_node(repository: Any, snapshots: list[Record], name: str, to: str, co
         return failed(problem)
 
 
-def survey(access: Mapping[str, str], nodes: Sequence[Record], to: str, contents: bool, earlier: Sequence[Record]) -> list[Record]:
+def survey(
+    access: Mapping[str, str], nodes: Sequence[Record], to: str, contents: bool, earlier: Sequence[Record]
+) -> list[Record]:
     """Reads all hosts' repositories at the same time, and the snapshots and index of each only once."""
 
     def survey_host(host: str) -> list[Record]:
-        names, known = [node["name"] for node in nodes if node["host"] == host], [node for node in earlier if node["host"] == host]
+        names, known = (
+            [node["name"] for node in nodes if node["host"] == host],
+            [node for node in earlier if node["host"] == host],
+        )
         try:
             with opened(access, host) as repository, ThreadPoolExecutor() as pool:
                 if known and known[0].get("listing") == digest(repository.run("list", "snapshots").decode().split()):
@@ -124,14 +139,18 @@ def survey(access: Mapping[str, str], nodes: Sequence[Record], to: str, contents
         return [{"host": host, "name": name} | result for name, result in zip(names, results, strict=True)]
 
     with ThreadPoolExecutor(max_workers=len(nodes) or 1) as hosts:
-        return [node for found in hosts.map(survey_host, dict.fromkeys(node["host"] for node in nodes)) for node in found]
+        return [
+            node for found in hosts.map(survey_host, dict.fromkeys(node["host"] for node in nodes)) for node in found
+        ]
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     given = module.params
     access = {name: value for name, value in given["access"].items() if value is not None}
-    module.exit_json(changed=False, backups=survey(access, given["nodes"], given["to"], given["contents"], given["earlier"]))
+    module.exit_json(
+        changed=False, backups=survey(access, given["nodes"], given["to"], given["contents"], given["earlier"])
+    )
 
 
 if __name__ == "__main__":

@@ -1,12 +1,12 @@
 #!/usr/bin/python
 """Checks that a node can be restarted: the other nodes' guards must show a majority of confirmed voters.
 
-A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has been confirmed
-since its last start. Confirmation takes a few seconds after a restart, so the module waits.
-It also waits until the other nodes' data is verified, and for longer while that is running. Earlier releases verify
-nothing, so an unverified node that still votes when the time is up does not prevent the restart.
-Where there is no quorum anyway (new nodes, a fenced region), a restart costs nothing and the others only have to be reachable.
-Read-only. All nodes are queried in parallel from the container of the node to be restarted.
+A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has
+been confirmed since its last start. Confirmation takes a few seconds after a restart, so the module waits. It also
+waits until the other nodes' data is verified, and for longer while that is running. Earlier releases verify nothing, so
+an unverified node that still votes when the time is up does not prevent the restart. Where there is no quorum anyway
+(new nodes, a fenced region), a restart costs nothing and the others only have to be reachable. Read-only. All nodes are
+queried in parallel from the container of the node to be restarted.
 
 Returns:
     voting (list): The other nodes that vote; empty if there is no quorum anyway.
@@ -26,7 +26,8 @@ from ansible.module_utils.basic import AnsibleModule
 ARGUMENT_SPEC = {
     "node": {"type": "str", "required": True},  # the node to be restarted
     "others": {"type": "list", "elements": "dict", "required": True},  # the region's other nodes: name, address, port
-    "confirmed": {"type": "bool", "required": True},  # whether restarted nodes need confirmation (true with two regions)
+    # whether restarted nodes need confirmation (true with two regions)
+    "confirmed": {"type": "bool", "required": True},
     "seconds": {"type": "float", "default": 30.0},  # how long to wait
     "voting_states": {"type": "list", "elements": "str"},  # set by the action plugin
     "majority": {"type": "int"},  # set by the action plugin
@@ -76,12 +77,18 @@ def read(answer: str) -> Said | None:
 def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool, states: list[str], needed: int) -> Verdict:
     """Decides whether ``node`` can be restarted without losing quorum.
 
-    ``guards`` has an entry for every node of the region, including ``node``. None means unreachable. Quorum is ``needed`` nodes
-    in one of the voting ``states``.
+    ``guards`` has an entry for every node of the region, including ``node``. None means unreachable. Quorum is
+    ``needed`` nodes in one of the voting ``states``.
     """
     votes = {name: one for name, one in guards.items() if one and one.state in states and one.node == name}
-    top, count = max(Counter((one.region, one.region_epoch) for one in votes.values()).items(), key=lambda i: i[1], default=(("", ""), 0))
-    superseded = any(one.region == top[0] and _number(one.region_epoch) > _number(top[1]) for one in guards.values() if one)
+    top, count = max(
+        Counter((one.region, one.region_epoch) for one in votes.values()).items(),
+        key=lambda i: i[1],
+        default=(("", ""), 0),
+    )
+    superseded = any(
+        one.region == top[0] and _number(one.region_epoch) > _number(top[1]) for one in guards.values() if one
+    )
     if count < needed or superseded:  # there is no quorum even with this node
         unreachable = [name for name, one in guards.items() if one is None and name != node]
         enough = len(guards) - 1 - len(unreachable) >= needed
@@ -93,7 +100,12 @@ def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool, states:
     voting = [n for n, one in eligible.items() if one.membership_epoch == max(epochs, key=lambda epoch: epochs[epoch])]
     if len(voting) >= needed:
         return Verdict("", voting)
-    return Verdict("; ".join(_why_not(n, one, top, n in eligible, states) for n, one in guards.items() if n not in (node, *voting)), voting)
+    return Verdict(
+        "; ".join(
+            _why_not(n, one, top, n in eligible, states) for n, one in guards.items() if n not in (node, *voting)
+        ),
+        voting,
+    )
 
 
 def _number(text: str) -> int:
@@ -120,7 +132,21 @@ def _why_not(name: str, guard: Said | None, top: tuple[str, str], eligible: bool
 
 def read_guard(through: str, where: list[str]) -> Said | None:
     """Reads one node's guard from the container ``through``. Returns None on any failure."""
-    command = ["docker", "exec", through, "timeout", "3", "redis-cli", "-e", "--raw", *where, "eval", READ_GUARD, "1", "holdfast:guard"]
+    command = [
+        "docker",
+        "exec",
+        through,
+        "timeout",
+        "3",
+        "redis-cli",
+        "-e",
+        "--raw",
+        *where,
+        "eval",
+        READ_GUARD,
+        "1",
+        "holdfast:guard",
+    ]
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=10)
     except subprocess.TimeoutExpired:
@@ -129,7 +155,9 @@ def read_guard(through: str, where: list[str]) -> Said | None:
 
 
 def read_guards(node: str, others: list[dict[str, str]]) -> dict[str, Said | None]:
-    where: dict[str, list[str]] = {node: []} | {other["name"]: ["-h", other["address"], "-p", str(other["port"])] for other in others}
+    where: dict[str, list[str]] = {node: []} | {
+        other["name"]: ["-h", other["address"], "-p", str(other["port"])] for other in others
+    }
     with ThreadPoolExecutor(max_workers=min(16, len(where))) as pool:
         return dict(zip(where, pool.map(lambda options: read_guard(node, options), where.values()), strict=True))
 
@@ -151,9 +179,12 @@ def main() -> None:
         time.sleep(1)
     if verdict.why:
         module.fail_json(
-            msg=f"{p['node']} was not restarted because the region would lose quorum: {verdict.why}. Recover those nodes first: "
-            "`holdfast region status` on a host shows each node's state, `holdfast repair --all` repairs recovering nodes, "
-            "and any running app instance confirms restarted nodes."
+            msg=(
+                f"{p['node']} was not restarted because the region would lose quorum: {verdict.why}. "
+                "Recover those nodes first: `holdfast region status` on a host shows each node's state, "
+                "`holdfast repair --all` repairs recovering nodes, "
+                "and any running app instance confirms restarted nodes."
+            )
         )
     module.exit_json(changed=False, voting=verdict.voting)
 

@@ -30,10 +30,18 @@ def check(directory: str, timeout_seconds: float) -> tuple[str, list[str]]:
         with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
             os.posix_fallocate(file.fileno(), 0, 65536)
     except OSError as problem:
-        return f"{directory} cannot be written ({problem.strerror}). To make room there, run: journalctl --vacuum-size=20M", []
+        return (
+            (
+                f"{directory} cannot be written ({problem.strerror}). To make room there, run: "
+                "journalctl --vacuum-size=20M"
+            ),
+            [],
+        )
     command = ["docker", "ps", "--filter=status=running", "--format={{.Names}}"]
     try:
-        return "", subprocess.run(command, capture_output=True, text=True, timeout=timeout_seconds, check=True).stdout.split()
+        return "", subprocess.run(
+            command, capture_output=True, text=True, timeout=timeout_seconds, check=True
+        ).stdout.split()
     except (OSError, subprocess.SubprocessError) as problem:
         why = problem.stderr.strip() if isinstance(problem, subprocess.CalledProcessError) else problem
         return f"Docker is not working ({why}). There, run: systemctl restart docker", []

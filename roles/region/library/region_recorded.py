@@ -23,7 +23,8 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 
 ARGUMENT_SPEC = {
-    "compose_file": {"type": "path", "default": "/opt/holdfast/app.yaml"},  # the service's Compose file; asked where its container is gone
+    # the service's Compose file; asked where its container is gone
+    "compose_file": {"type": "path", "default": "/opt/holdfast/app.yaml"},
 }
 
 #: The marker of an unfinished zone change, written by role membership.
@@ -49,7 +50,20 @@ def said(*command: str) -> str:
 def guard(node: str) -> dict[str, object]:
     """The node's guard, or {} if it has none or is unreachable."""
     fields = (
-        said("docker", "exec", node, "timeout", "3", "redis-cli", "-e", "--raw", "eval", READ_GUARD, "1", "holdfast:guard")
+        said(
+            "docker",
+            "exec",
+            node,
+            "timeout",
+            "3",
+            "redis-cli",
+            "-e",
+            "--raw",
+            "eval",
+            READ_GUARD,
+            "1",
+            "holdfast:guard",
+        )
         .strip("\n")
         .split(" ")
     )
@@ -87,7 +101,14 @@ def main() -> None:
     running = [node for node in nodes if node in containers]
     with ThreadPoolExecutor(max_workers=8) as pool:
         guards = dict(zip(running, pool.map(guard, running), strict=True))
-    module.exit_json(changed=False, region=values.get("REGION", ""), nodes=nodes, peers=peers, guards=guards, changing=CHANGING.exists())
+    module.exit_json(
+        changed=False,
+        region=values.get("REGION", ""),
+        nodes=nodes,
+        peers=peers,
+        guards=guards,
+        changing=CHANGING.exists(),
+    )
 
 
 if __name__ == "__main__":

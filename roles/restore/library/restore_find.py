@@ -1,12 +1,13 @@
 #!/usr/bin/python
 """Selects the backup to restore for each node, and checks that it can be restored.
 
-Changes nothing on the node. Takes a fresh backup if the target time is after the newest one; in check mode it only reports that. Of a
-backup in the repository only the list of its files is read, into a directory that is removed again.
+Changes nothing on the node. Takes a fresh backup if the target time is after the newest one; in check mode it only
+reports that. Of a backup in the repository only the list of its files is read, into a directory that is removed again.
 
 Returns:
-    found (list): For each node: node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch,
-        needed_bytes, free_bytes, fresh_backup, and files (patterns below the store that match what this restore reads).
+    found (list): For each node: node, source (host, repository, nothing), snapshot and its store, moment, bytes,
+        region_epoch, needed_bytes, free_bytes, fresh_backup, and files (patterns below the store that match what this
+        restore reads).
 """
 
 from __future__ import annotations
@@ -33,7 +34,8 @@ if TYPE_CHECKING:  # hosts do not have this package
 
 ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "str", "required": True},  # names of the nodes
-    "to": {"type": "str", "required": True},  # a time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node
+    # a time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node
+    "to": {"type": "str", "required": True},
     "source": {"type": "str", "choices": ["host", "repository"], "required": True},  # where to look first
     "data": {"type": "path", "required": True},  # directory with the nodes' data directories
     "store": {"type": "path", "required": True},  # directory with the nodes' backups
@@ -54,7 +56,15 @@ FRESH_BACKUPS = 2
 
 
 #: The result for to=nothing, which restores an empty node.
-NOTHING: RestoreSource = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "bytes": 0, "region_epoch": 0, "copied_bytes": 0}
+NOTHING: RestoreSource = {
+    "source": "nothing",
+    "snapshot": "",
+    "store": "",
+    "moment": "",
+    "bytes": 0,
+    "region_epoch": 0,
+    "copied_bytes": 0,
+}
 
 
 class Refused(Exception):
@@ -82,7 +92,9 @@ def cause_and_fix(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
             if "why" in result:
                 return result["why"], result.get("cure", "see its log")
     lines = [line for line in f"{done.stdout}\n{done.stderr}".splitlines() if line.strip()]
-    return " / ".join(lines[-3:]) or f"it exited with {done.returncode} and no output", "resolve that error and run again"
+    return " / ".join(
+        lines[-3:]
+    ) or f"it exited with {done.returncode} and no output", "resolve that error and run again"
 
 
 def is_running(container: str) -> bool:
@@ -93,7 +105,10 @@ def check_node(wanted: dict[str, Any]) -> None:
     """Raises Refused unless the node has a container here, is a primary, and is not already being restored."""
     node = wanted["node"]
     if run(["docker", "inspect", "--format", "{{.State.Status}}", node]).returncode != 0:
-        fix = f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": ["{node}"]}}\', then run again'
+        fix = (
+            f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": '
+            f'["{node}"]}}\', then run again'
+        )
         raise Refused(f"{node} has no container on this host", fix)
     role_file = Path(wanted["records"]) / node / "role"
     if role_file.exists() and role_file.read_text().strip() == "replica":
@@ -117,7 +132,10 @@ def format_time(stamp: str) -> str:
 
 
 def choose(snapshots: list[dict[str, Any]], to: str) -> list[dict[str, Any]]:
-    """The candidate snapshots, best first. Prefers the second one after ``to``, because the first may hold older data."""
+    """The candidate snapshots, best first.
+
+    Prefers the second one after ``to``, because the first may hold older data.
+    """
     ordered = sorted(snapshots, key=lambda snapshot: seconds(snapshot["time"]))
     if to == "newest":
         return ordered[-1:]
@@ -168,7 +186,10 @@ class Find:
         collect = ["docker", "exec", f"backup_{self.node}", "holdfast", "backup", "collect", self.node]
         collect += ["--data", f"{self.wanted['data']}/{self.node}", "--store", str(self.store)]
         if stopped := [name for name in (self.node, f"backup_{self.node}") if not is_running(name)]:
-            reason, command = f"{' and '.join(stopped)} is not running", f"docker start {' '.join(stopped)} && {' '.join(unit)}"
+            reason, command = (
+                f"{' and '.join(stopped)} is not running",
+                f"docker start {' '.join(stopped)} && {' '.join(unit)}",
+            )
         elif not self.check_mode and (done := run(collect if self.on_host else unit)).returncode != 0:
             reason, command = cause_and_fix(done)[0], " ".join(unit)
         else:
@@ -180,24 +201,44 @@ class Find:
 
     def plan(self, store: Path, mounted: Path) -> RestoreSource:
         """Runs `holdfast backup plan` in a container that mounts ``mounted``, which must contain ``store``."""
-        command = ["docker", "run", "--rm", *self.wanted["container"], f"--volume={mounted}:{mounted}:ro", self.wanted["image"]]
+        command = [
+            "docker",
+            "run",
+            "--rm",
+            *self.wanted["container"],
+            f"--volume={mounted}:{mounted}:ro",
+            self.wanted["image"],
+        ]
         done = run([*command, "backup", "plan", "--store", str(store), "--to", self.to])
         if done.returncode != 0:
             raise self.refusal(newest_set(store))(*cause_and_fix(done))
         result = json.loads(done.stdout.splitlines()[-1])
         names = [result["base"], *(f"{part['incr']}.*" for part in result["files"])]
         files = ["sets", *(f"files/{result['line']}/{name}" for name in names if name)]
-        return {"moment": result["moment"], "bytes": result["bytes"], "region_epoch": region_epoch(store, result["moment"]), "files": files}
+        return {
+            "moment": result["moment"],
+            "bytes": result["bytes"],
+            "region_epoch": region_epoch(store, result["moment"]),
+            "files": files,
+        }
 
     def restic(self, *arguments: str) -> str:
         done = run([*self.wanted["restic"], *arguments])
         if done.returncode == WRONG_PASSWORD or "wrong password" in done.stderr:
-            fix = "set backup_repository_password to the repository's original password (kept off-site) and run playbooks/backup.yml"
+            fix = (
+                "set backup_repository_password to the repository's original password (kept off-site) and run "
+                "playbooks/backup.yml"
+            )
             raise Refused("the repository's password on this host is wrong", fix)
         if done.returncode == NO_REPOSITORY:
-            raise Refused("this host has no repository yet", "run playbooks/backup.yml; there is nothing to restore from")
+            raise Refused(
+                "this host has no repository yet", "run playbooks/backup.yml; there is nothing to restore from"
+            )
         if done.returncode != 0:
-            raise Refused(f"the repository cannot be read: {cause_and_fix(done)[0]}", "check the server named in backup_repository")
+            raise Refused(
+                f"the repository cannot be read: {cause_and_fix(done)[0]}",
+                "check the server named in backup_repository",
+            )
         return done.stdout
 
     def from_repository(self) -> RestoreSource:
@@ -210,7 +251,8 @@ class Find:
         snapshots = json.loads(self.restic("snapshots", "--json", "--tag", self.node) or "[]")
         if not snapshots:
             raise Refused(
-                f"there is no backup of {self.node} in this host's repository", "refill the node from its peers with -e to=nothing"
+                f"there is no backup of {self.node} in this host's repository",
+                "refill the node from its peers with -e to=nothing",
             )
         newest = max((snapshot["time"] for snapshot in snapshots), key=seconds)
         if not (candidates := choose(snapshots, self.to)):
@@ -263,8 +305,13 @@ def scratch() -> Iterator[Path]:
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     with ThreadPoolExecutor(max_workers=3) as pool:  # most of the time goes into round trips to the repository
-        searches = {node: pool.submit(Find(module.params | {"node": node}, module.check_mode).search) for node in module.params["nodes"]}
-    if refusals := [f"{node}: {search.exception()}" for node, search in searches.items() if isinstance(search.exception(), Refused)]:
+        searches = {
+            node: pool.submit(Find(module.params | {"node": node}, module.check_mode).search)
+            for node in module.params["nodes"]
+        }
+    if refusals := [
+        f"{node}: {search.exception()}" for node, search in searches.items() if isinstance(search.exception(), Refused)
+    ]:
         module.fail_json(msg=" ".join(refusals))
     found = [search.result() for search in searches.values()]
     module.exit_json(changed=any(backup["fresh_backup"] for backup in found), found=found)

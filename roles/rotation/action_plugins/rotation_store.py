@@ -1,7 +1,9 @@
-"""Stores the secrets and the progress of a rotation. An action plugin, because only Ansible's own process has a prompted password.
+"""Stores the secrets and the progress of a rotation.
 
-The store is an encrypted vault file or a directory with one file per secret. It is updated before any host, so an interrupted run
-resumes with the same values.
+An action plugin, because only Ansible's own process has a prompted password.
+
+The store is an encrypted vault file or a directory with one file per secret. It is updated before any host, so an
+interrupted run resumes with the same values.
 
 Returns:
     stage (str): accept, use or drop; empty when no rotation is under way.
@@ -35,7 +37,8 @@ ARGUMENT_SPEC = {
     # Read the state, advance to a stage, mark it complete (reached), or delete the old values (over).
     "state": {"choices": ["read", *STAGES, "reached", "over"], "required": True},
     "wanted": {"default": ""},  # for `read`: the requested stage
-    "kinds": {"type": "list", "elements": "str", "default": []},  # for a new rotation: redis, secret_key, tokens, registry
+    # for a new rotation: redis, secret_key, tokens, registry
+    "kinds": {"type": "list", "elements": "str", "default": []},
     "tokens_directory": {"type": "path", "required": True},  # where new client tokens are written for distribution
     "password_file": {"type": "path", "default": ""},  # a password file to try in addition to the passwords of the run
 }
@@ -55,11 +58,21 @@ class ActionModule(ActionBase):
             else:
                 extra = [keys.from_file(given["password_file"])] if given["password_file"] else []
                 store = VaultStore(Vault(path, keys.from_loader(self._loader) + extra), given["names"])
-            return act(store, given["state"], given["wanted"], given["kinds"], Path(given["tokens_directory"]), self._task.check_mode)
+            return act(
+                store,
+                given["state"],
+                given["wanted"],
+                given["kinds"],
+                Path(given["tokens_directory"]),
+                self._task.check_mode,
+            )
         except Problem as problem:
             message = explain(problem)
         except yaml.YAMLError:
-            message = f"{path} has a YAML tag, such as !unsafe, that a rotation would lose. Move that variable to another file."
+            message = (
+                f"{path} has a YAML tag, such as !unsafe, that a rotation would lose. "
+                "Move that variable to another file."
+            )
         except (OSError, ValueError, KeyError) as error:
             message = f"Cannot use the secret store {path}: {type(error).__name__}: {error}. Nothing was changed."
         raise AnsibleActionFail(message)

@@ -24,7 +24,9 @@ def own_rsyslog_files() -> list[str]:
         return []
     edited = re.findall(r"/etc/rsyslog\.conf$", output("dpkg", "--verify", "rsyslog"), re.MULTILINE)
     files = sorted(str(file) for file in Path("/etc/rsyslog.d").glob("*.conf"))
-    return edited + [file for file in files if re.search(r"(?m)^\s*[^#\s]", text(file)) and not output("dpkg", "--search", file)]
+    return edited + [
+        file for file in files if re.search(r"(?m)^\s*[^#\s]", text(file)) and not output("dpkg", "--search", file)
+    ]
 
 
 def main() -> None:

@@ -40,7 +40,11 @@ MAXMEMORY = re.compile(r"(?m)^maxmemory (\d+)$")
 def node_limits(name: str, container: dict[str, Any]) -> dict[str, Any]:
     maxmemory = MAXMEMORY.search(text(CONFIGURATION / "redis" / name / "redis.conf"))
     limits = container["HostConfig"]
-    options = [f"--cpus={limits['NanoCpus'] / 1e9}", f"--memory={limits['Memory']}", f"--memory-swap={limits['MemorySwap']}"]
+    options = [
+        f"--cpus={limits['NanoCpus'] / 1e9}",
+        f"--memory={limits['Memory']}",
+        f"--memory-swap={limits['MemorySwap']}",
+    ]
     return {"docker": options, "maxmemory": maxmemory and maxmemory[1]}
 
 
@@ -63,7 +67,9 @@ def restore_limits(module: AnsibleModule, before: dict[str, Any]) -> bool:
         write(module, file, MAXMEMORY.sub(f"maxmemory {maxmemory}", file.read_text()))
         module.run_command(["docker", "update", *before[name]["docker"], name], check_rc=True)
         # If this fails, the node is restarting, and reads the file.
-        module.run_command(["timeout", "10", "docker", "exec", name, "redis-cli", "config", "set", "maxmemory", maxmemory])
+        module.run_command(
+            ["timeout", "10", "docker", "exec", name, "redis-cli", "config", "set", "maxmemory", maxmemory]
+        )
     return bool(changed)
 
 
@@ -77,8 +83,10 @@ def check_epoch(module: AnsibleModule, nodes: list[str], expected: int) -> None:
     found = next((int(fields.get("region_epoch") or 0) for fields in map(guard, nodes) if fields), 0)
     if found > expected:
         module.fail_json(
-            msg=f"The region epoch rose from {expected} to {found} during this deployment, so a failover or restore has "
-            "begun. Check `sudo holdfast health`, and deploy again when it is over."
+            msg=(
+                f"The region epoch rose from {expected} to {found} during this deployment, "
+                "so a failover or restore has begun. Check `sudo holdfast health`, and deploy again when it is over."
+            )
         )
 
 

@@ -6,8 +6,8 @@ A request through the edge would prove little: the edge routes around an instanc
 Returns:
     passed (list): The checks that passed, such as "db_g1 can store writes".
     broken (bool): Whether any failed.
-    regressions (list): The expected checks that failed. One that no longer exists, as for a removed instance, is not among them.
-    unverified (bool): Whether an earlier run changed the zone, and did not see it pass.
+    regressions (list): The expected checks that failed. One that no longer exists, as for a removed instance, is not
+    among them. unverified (bool): Whether an earlier run changed the zone, and did not see it pass.
 """
 
 from __future__ import annotations

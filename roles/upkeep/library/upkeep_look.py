@@ -1,5 +1,6 @@
 #!/usr/bin/python
-"""Reads a host's deployment state from its files: whether it is deployed, which nodes it has run, and its region's node addresses.
+"""Reads a host's deployment state from its files: whether it is deployed, which nodes it has run, and its region's node
+addresses.
 
 Read-only. All results are empty on a new host.
 

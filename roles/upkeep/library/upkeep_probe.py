@@ -1,5 +1,7 @@
 #!/usr/bin/python
-"""Reports which parts of the deployment work, as this host sees them. The decisions are in holdfast_ops.hosts.remaining.
+"""Reports which parts of the deployment work, as this host sees them.
+
+The decisions are in holdfast_ops.hosts.remaining.
 
 Read-only. Whatever is down, not installed or unknown to the host's release gives an empty result, not an error.
 
@@ -40,7 +42,9 @@ TYPE_TXT, CLASS_IN, RCODE_MASK = 16, 1, 0xF
 
 def output(*argv: str) -> str:
     try:
-        return subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=COMMAND_SECONDS).stdout.strip()
+        return subprocess.run(
+            argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=COMMAND_SECONDS
+        ).stdout.strip()
     except (OSError, subprocess.TimeoutExpired):
         return ""
 
@@ -57,7 +61,10 @@ def switch(node: str) -> str:
 
 
 def serves(url: str, zone: str) -> bool:
-    """An edge that only forwards to other zones does not count. No certificate check: a custom one may not cover the address."""
+    """An edge that only forwards to other zones does not count.
+
+    No certificate check: a custom one may not cover the address.
+    """
     try:
         with open_url(f"{url}/health", validate_certs=False, use_proxy=False, timeout=HTTP_SECONDS) as response:
             return str(json.load(response).get("zone")) == zone
@@ -66,7 +73,10 @@ def serves(url: str, zone: str) -> bool:
 
 
 def answers(server: dict[str, Any], domain: str) -> bool:
-    """Whether the server returns the record epoch.<domain>. Hosts have no DNS library, and the header is enough (RFC 1035, 4.1)."""
+    """Whether the server returns the record epoch.<domain>.
+
+    Hosts have no DNS library, and the header is enough (RFC 1035, 4.1).
+    """
     name = b"".join(bytes([len(label)]) + label for label in f"epoch.{domain.rstrip('.')}.".encode().split(b"."))
     query = os.urandom(2) + struct.pack("!5H", 0, 1, 0, 0, 0) + name + struct.pack("!2H", TYPE_TXT, CLASS_IN)
     family = socket.AF_INET6 if ":" in server["address"] else socket.AF_INET
@@ -80,7 +90,9 @@ def answers(server: dict[str, Any], domain: str) -> bool:
     return False
 
 
-def probe(nodes: list[str], zone: str, urls: list[str], domain: str, name_servers: list[dict[str, Any]]) -> dict[str, Any]:
+def probe(
+    nodes: list[str], zone: str, urls: list[str], domain: str, name_servers: list[dict[str, Any]]
+) -> dict[str, Any]:
     with ThreadPoolExecutor() as pool:
         edges = {mode: pool.submit(serves, url, zone) for mode, url in zip(("cp", "ap"), urls, strict=False)}
         servers = {server["name"]: pool.submit(answers, server, domain) for server in name_servers if domain}

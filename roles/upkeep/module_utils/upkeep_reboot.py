@@ -6,7 +6,9 @@ import re
 from pathlib import Path
 
 #: A line of /proc/PID/maps: executable, from a package's directories, and deleted. Captures the file's name.
-DELETED_CODE = re.compile(r"^\S+ ..x. \S+ \S+ \S+ +/(?:usr|lib\w*|s?bin|opt)/(?:.*/)?(.+?)(?:\.dpkg-\w+)? \(deleted\)$", re.M)
+DELETED_CODE = re.compile(
+    r"^\S+ ..x. \S+ \S+ \S+ +/(?:usr|lib\w*|s?bin|opt)/(?:.*/)?(.+?)(?:\.dpkg-\w+)? \(deleted\)$", re.M
+)
 NAMED_FILES = 4
 
 

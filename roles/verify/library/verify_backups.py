@@ -14,7 +14,10 @@ ARGUMENT_SPEC = {
 }
 
 SAMPLE = re.compile(r"^(\w+)\{([^}]*)\} (\S+)$", re.M)
-BACKUP, RESTORE = "holdfast_backup_last_success_timestamp_seconds", "holdfast_backup_verified_restore_last_success_timestamp_seconds"
+BACKUP, RESTORE = (
+    "holdfast_backup_last_success_timestamp_seconds",
+    "holdfast_backup_verified_restore_last_success_timestamp_seconds",
+)
 #: Maximum ages: three backup intervals, and a week plus one day for a late drill.
 BACKUP_SECONDS, RESTORE_SECONDS = 900, 8 * 86400
 #: These metrics exist from the first run on, whether or not it succeeded.
@@ -40,9 +43,12 @@ def enabled_within(timer: str, seconds: int, now: float) -> bool:
 def backups(metrics: dict[str, dict[str, float]], nodes: list[str], now: float) -> dict[str, Any]:
     ages = {node: now - metrics.get(BACKUP, {}).get(f'node="{node}"', 0.0) for node in nodes}
     late = [node for node, age in ages.items() if age > BACKUP_SECONDS]
-    evidence = ", ".join(f"{node} {ages[node] / 60:.0f} min ago" if ages[node] < now else f"{node} never" for node in late or nodes)
+    evidence = ", ".join(
+        f"{node} {ages[node] / 60:.0f} min ago" if ages[node] < now else f"{node} never" for node in late or nodes
+    )
     pending = bool(late) and all(
-        f'node="{node}"' not in metrics.get(BACKUP_RAN, {}) and enabled_within(f"holdfast-backup@{node}", BACKUP_SECONDS, now)
+        f'node="{node}"' not in metrics.get(BACKUP_RAN, {})
+        and enabled_within(f"holdfast-backup@{node}", BACKUP_SECONDS, now)
         for node in late
     )
     return {
@@ -58,16 +64,21 @@ def restores(metrics: dict[str, dict[str, float]], now: float) -> dict[str, Any]
     proven = metrics.get(RESTORE, {})
     late = [labels for labels, when in proven.items() if now - when > RESTORE_SECONDS]
     evidence = (
-        "; ".join(f"{labels}: {(now - proven[labels]) / 86400:.1f} days ago" for labels in late or proven) or "no restore drill has passed"
+        "; ".join(f"{labels}: {(now - proven[labels]) / 86400:.1f} days ago" for labels in late or proven)
+        or "no restore drill has passed"
     )
-    pending = not proven and not metrics.get(RESTORE_RAN) and enabled_within("holdfast-restore-drill", RESTORE_SECONDS, now)
+    pending = (
+        not proven and not metrics.get(RESTORE_RAN) and enabled_within("holdfast-restore-drill", RESTORE_SECONDS, now)
+    )
     return {
         "section": "Data persistence",
         "item": "A restore was proven within a week",
         "passed": bool(proven) and not late,
         "pending": pending,
         "evidence": evidence
-        + ("; the first weekly drill is not due yet; to run one now, use runbooks/restore_drill.yml" if pending else ""),
+        + (
+            "; the first weekly drill is not due yet; to run one now, use runbooks/restore_drill.yml" if pending else ""
+        ),
     }
 
 

@@ -38,7 +38,9 @@ AUDITED_WITHIN_SEC = 10
 #: The private CA's certificates, and the edge's custom one, which Holdfast does not renew.
 HOLDFAST, CERTIFICATES = Path("/etc/holdfast"), ("tls/*/tls.crt", "edge/given/tls.crt")
 ENGINE_PID = Path("/run/docker.pid")
-RESTART_ENGINES = "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
+RESTART_ENGINES = (
+    "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
+)
 #: The maximum age of the authentication failure that verify_network has just caused.
 RECENT_SEC = 120
 
@@ -53,12 +55,17 @@ def output(*command: str) -> str:
     except (OSError, subprocess.TimeoutExpired) as error:
         raise Unknown(f"{command[0]}: {error}") from error
     if done.returncode != 0:
-        raise Unknown(f"{' '.join(command[:3])}: {(done.stderr or done.stdout).strip()[:200] or f'exit code {done.returncode}'}")
+        raise Unknown(
+            f"{' '.join(command[:3])}: {(done.stderr or done.stdout).strip()[:200] or f'exit code {done.returncode}'}"
+        )
     return done.stdout
 
 
 class Host:
-    """The checks of one host. Each public method returns (passed, evidence), where passed is ``None`` if the check does not apply."""
+    """The checks of one host.
+
+    Each public method returns (passed, evidence), where passed is ``None`` if the check does not apply.
+    """
 
     def __init__(self, keeps_time: bool, owns_kernel: bool) -> None:
         self.keeps_time, self.owns_kernel = keeps_time, owns_kernel
@@ -88,7 +95,9 @@ class Host:
                     "runs as root": user in ("", "0", "root"),
                     "has a writable root file system": not given["ReadonlyRootfs"],
                     "keeps capabilities": "ALL" not in (given["CapDrop"] or []),
-                    "may gain privileges": not any(option.startswith("no-new-privileges") for option in given["SecurityOpt"] or []),
+                    "may gain privileges": not any(
+                        option.startswith("no-new-privileges") for option in given["SecurityOpt"] or []
+                    ),
                     "is privileged": given["Privileged"],
                     "mounts the Docker socket": any("docker.sock" in mount["Source"] for mount in container["Mounts"]),
                 }.items()
@@ -113,9 +122,17 @@ class Host:
         if not values:
             return None, "no secrets"
         open_to_others = [str(path) for path in values if path.stat().st_mode & 0o077]
-        shown = [str(path) for path, value in values.items() if len(value) >= 8 and json.dumps(value)[1:-1] in self.inspected]
+        shown = [
+            str(path) for path, value in values.items() if len(value) >= 8 and json.dumps(value)[1:-1] in self.inspected
+        ]
         if open_to_others or shown:
-            return False, f"readable by others: {', '.join(open_to_others) or 'none'}; in docker inspect: {', '.join(shown) or 'none'}"
+            return (
+                False,
+                (
+                    f"readable by others: {', '.join(open_to_others) or 'none'}; in docker inspect: "
+                    f"{', '.join(shown) or 'none'}"
+                ),
+            )
         return True, f"{len(values)} files, readable by one user each, none in docker inspect"
 
     def secret_key(self) -> tuple[bool | None, str]:
@@ -170,7 +187,12 @@ class Host:
         ]
 
     def persistence(self) -> tuple[bool | None, str]:
-        wanted = {"appendonly": "yes", "appendfsync": "always", "aof-load-truncated": "no", "maxmemory-policy": "noeviction"}
+        wanted = {
+            "appendonly": "yes",
+            "appendfsync": "always",
+            "aof-load-truncated": "no",
+            "maxmemory-policy": "noeviction",
+        }
         nodes = self._nodes()
         for node in nodes:
             name = node["Name"].lstrip("/")
@@ -214,7 +236,9 @@ class Host:
             if role == "slave":
                 states[name] = "a replica" if "connected" in rest else "a disconnected replica"
             else:
-                states[name] = output("docker", "exec", name, "redis-cli", "hget", "holdfast:guard", "state").strip() or "blank"
+                states[name] = (
+                    output("docker", "exec", name, "redis-cli", "hget", "holdfast:guard", "state").strip() or "blank"
+                )
         evidence = ", ".join(f"{name} is {state}" for name, state in states.items())
         return (set(states.values()) <= {"member", "a replica"}, evidence) if nodes else (None, "no node")
 
@@ -227,7 +251,8 @@ class Host:
 
     def ssh(self) -> tuple[bool | None, str]:
         settings = dict(line.split(" ", 1) for line in output("sshd", "-T").splitlines() if " " in line)
-        # Accept root login by key only if role baseline configured it. `sshd -T` may print prohibit-password as without-password.
+        # Accept root login by key only if role baseline configured it. `sshd -T` may print prohibit-password as
+        # without-password.
         ours = Path("/etc/ssh/sshd_config.d/10-holdfast.conf")
         keeps_root = ours.is_file() and "PermitRootLogin prohibit-password" in ours.read_text().splitlines()
         root = settings.get("permitrootlogin", "")
@@ -245,7 +270,8 @@ class Host:
         return True, "unattended upgrades are enabled"
 
     def engine_current(self) -> tuple[bool | None, str]:
-        """Checks that the running Docker daemon is the installed one, because Debian upgrades Docker without restarting it.
+        """Checks that the running Docker daemon is the installed one, because Debian upgrades Docker without restarting
+        it.
 
         Looks at the binary, because a Debian patch does not change Docker's version.
         """
@@ -253,7 +279,13 @@ class Host:
             return None, "no engine runs"
         program = os.readlink(f"/proc/{int(ENGINE_PID.read_text())}/exe")
         if program.endswith(" (deleted)"):
-            return False, f"Docker was upgraded but the old binary is still running. Restart it one host at a time: {RESTART_ENGINES}"
+            return (
+                False,
+                (
+                    "Docker was upgraded but the old binary is still running. Restart it one host at a time: "
+                    f"{RESTART_ENGINES}"
+                ),
+            )
         return True, f"{program} is the installed version"
 
     def time_kept(self) -> tuple[bool | None, str]:
@@ -274,7 +306,9 @@ class Host:
             return None, "no certificates"
         path, days = min(found.items(), key=lambda entry: entry[1])
         fix = (
-            "; renew edge_certificate_file, then run holdfast-deploy zones -i INVENTORY" if days < 7 and path.parent.name == "given" else ""
+            "; renew edge_certificate_file, then run holdfast-deploy zones -i INVENTORY"
+            if days < 7 and path.parent.name == "given"
+            else ""
         )
         return days >= 7, f"{path} expires first, in {days} days{fix}"
 
@@ -310,7 +344,13 @@ class Host:
     def kernel_audit(self) -> tuple[bool | None, str]:
         wanted = [line for line in AUDIT_RULES.read_text().splitlines() if line.startswith("-a ")]
         if not self.owns_kernel:
-            return False, f"nothing is recorded: the host shares another system's kernel, so none of its {len(wanted)} rules is loaded"
+            return (
+                False,
+                (
+                    "nothing is recorded: the host shares another system's kernel, "
+                    f"so none of its {len(wanted)} rules is loaded"
+                ),
+            )
         loaded = [line for line in output("auditctl", "-l").splitlines() if "holdfast_" in line]
         if output("systemctl", "is-active", "auditd").strip() != "active" or "enabled 0" in output("auditctl", "-s"):
             return False, "auditd is not running"
@@ -331,7 +371,8 @@ CHECKS = [
     ("Security", "Secrets are files of one user, shown nowhere", Host.secrets_hidden),
     ("Security", "Containers have no privileges", Host.privileges),
     ("Security", "The firewall denies by default", Host.firewall),
-    ("Security", "SSH takes keys only, not root's", Host.ssh),  # do not reword: verify_accepted refers to items by this text
+    # do not reword: verify_accepted refers to items by this text
+    ("Security", "SSH takes keys only, not root's", Host.ssh),
     ("Security", "Security updates install themselves", Host.updates),
     ("Security", "Docker runs with its updates", Host.engine_current),
     ("Security", "Certificates are in time", Host.certificates),

@@ -27,7 +27,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 ARGUMENT_SPEC = {
     "address": {"type": "str", "required": True},  # the host to check
-    "source": {"type": "str", "default": ""},  # this host's address as the other one sees it, if there is NAT between them
+    # this host's address as the other one sees it, if there is NAT between them
+    "source": {"type": "str", "default": ""},
     "openings": {"type": "list", "elements": "dict", "required": True},  # its firewall's openings: name, ports, from
     "admin_networks": {"type": "list", "elements": "str", "required": True},  # networks that may connect over SSH
     "ssh_port": {"type": "int", "required": True},
@@ -84,7 +85,8 @@ def own_address(towards: str) -> str:
 def admits(sources: list[str], address: str) -> bool:
     """Whether an opening's ``from`` covers ``address``. `any` and `containers` are keywords of role firewall."""
     return any(
-        source == "any" or (source != "containers" and ipaddress.ip_address(address) in ipaddress.ip_network(source, strict=False))
+        source == "any"
+        or (source != "containers" and ipaddress.ip_address(address) in ipaddress.ip_network(source, strict=False))
         for source in sources
     )
 
@@ -111,7 +113,10 @@ def exposure(given: dict[str, Any]) -> tuple[bool, str]:
 
 
 def handshake(address: str, port: int, context: ssl.SSLContext, name: str) -> str:
-    with socket.create_connection((address, port), timeout=5) as plain, context.wrap_socket(plain, server_hostname=name) as secured:
+    with (
+        socket.create_connection((address, port), timeout=5) as plain,
+        context.wrap_socket(plain, server_hostname=name) as secured,
+    ):
         return str(secured.version())
 
 
@@ -194,8 +199,13 @@ def edge_tokens(given: dict[str, Any]) -> tuple[bool, str]:
 def edge_health(given: dict[str, Any]) -> tuple[bool, str]:
     """Passes if all of the edge's ports report ready, or all report standby."""
     responses = {port: get(given, port, "/health", {}) for port in given["edge_ports"]}
-    states = {port: "ready" if status == 200 else str(json.loads(body).get("reason", status)) for port, (status, body) in responses.items()}
-    return set(states.values()) in ({"ready"}, {"standby"}), ", ".join(f"{port} {state}" for port, state in states.items())
+    states = {
+        port: "ready" if status == 200 else str(json.loads(body).get("reason", status))
+        for port, (status, body) in responses.items()
+    }
+    return set(states.values()) in ({"ready"}, {"standby"}), ", ".join(
+        f"{port} {state}" for port, state in states.items()
+    )
 
 
 def main() -> None:

@@ -1,5 +1,7 @@
 #!/usr/bin/python
-"""Checks the Python packages of a host's running containers for known vulnerabilities, with osv-scanner on the control machine."""
+"""Checks the Python packages of a host's running containers for known vulnerabilities, with osv-scanner on the control
+machine.
+"""
 
 import json
 import re
@@ -11,7 +13,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-#: A package with known vulnerabilities, which every scan must report. Otherwise a scanner with an empty database would pass.
+#: A package with known vulnerabilities, which every scan must report. Otherwise a scanner with an empty database would
+#: pass.
 CANARY = ("pyyaml", "5.1")
 #: The subdirectory of the offline database: from osv-scanner 2.5 on, and before.
 LAYOUTS = ("osv-scalibr", "osv-scanner")
@@ -31,7 +34,10 @@ def offline_options(database: str, scratch: str) -> list[str]:
 
 def scan(packages: set[Package], scanner: str, database: str) -> dict[Package, list[dict[str, Any]]]:
     """The OSV advisories of each vulnerable package. Raises ValueError if the scan is incomplete."""
-    entries = [{"package": {"name": name, "version": version, "ecosystem": "PyPI"}} for name, version in sorted({*packages, CANARY})]
+    entries = [
+        {"package": {"name": name, "version": version, "ecosystem": "PyPI"}}
+        for name, version in sorted({*packages, CANARY})
+    ]
     with tempfile.TemporaryDirectory() as directory:
         lockfile = Path(directory, "packages.json")
         lockfile.write_text(json.dumps({"results": [{"packages": entries}]}))
@@ -41,7 +47,9 @@ def scan(packages: set[Package], scanner: str, database: str) -> dict[Package, l
     if done.returncode not in (0, 1):  # 1: it found vulnerabilities
         raise ValueError(f"osv-scanner exited with {done.returncode}: {''.join(done.stderr.splitlines()[-1:])}")
     reported = [entry for result in json.loads(done.stdout)["results"] or [] for entry in result["packages"]]
-    found = {(entry["package"]["name"], entry["package"]["version"]): entry.get("vulnerabilities", []) for entry in reported}
+    found = {
+        (entry["package"]["name"], entry["package"]["version"]): entry.get("vulnerabilities", []) for entry in reported
+    }
     if not found.pop(CANARY, None):
         raise ValueError("the advisory database is incomplete: download it again")
     return found
@@ -79,14 +87,18 @@ def check(listing: dict[str, Any], scanner: str, database: str, ignored: list[st
         if {advisory["id"], *advisory.get("aliases", [])}.isdisjoint(ignored)
     }
     if not findings:
-        return item(f"{len(packages)} packages scanned" + (f", ignoring {', '.join(ignored)}" if ignored else ""), passed=True)
+        return item(
+            f"{len(packages)} packages scanned" + (f", ignoring {', '.join(ignored)}" if ignored else ""), passed=True
+        )
     listed = ", ".join(finding if fixed else f"{finding} (no fix yet)" for finding, fixed in findings.items())
     return item(f"{listed}; upgrade Holdfast, or see docs/security.md", warning=not any(findings.values()))
 
 
 def main() -> None:
     types = {"listing": "dict", "scanner": "path", "database": "path", "ignored": "list"}
-    module = AnsibleModule({name: {"type": kind, "required": True} for name, kind in types.items()}, supports_check_mode=True)
+    module = AnsibleModule(
+        {name: {"type": kind, "required": True} for name, kind in types.items()}, supports_check_mode=True
+    )
     module.exit_json(changed=False, checks=[check(**module.params)])
 
 

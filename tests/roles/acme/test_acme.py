@@ -1,4 +1,6 @@
-"""ACME end to end, from the order to the edge: dehydrated, pebble, two gdnsd servers, BIND as the CA's resolver, and HAProxy."""
+"""ACME end to end, from the order to the edge: dehydrated, pebble, two gdnsd servers, BIND as the CA's resolver, and
+HAProxy.
+"""
 
 import contextlib
 import http.server
@@ -24,8 +26,8 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"
 NAMES = [f"cp.{DOMAIN}", f"ap.{DOMAIN}"]
-#: BIND's configuration as the CA's resolver, with a local root zone. It knows only the second name server, so every challenge must follow
-#: the delegation to the first.
+#: BIND's configuration as the CA's resolver, with a local root zone. It knows only the second name server, so every
+#: challenge must follow the delegation to the first.
 RESOLVER = """
 options {{ directory "{place}"; pid-file none; session-keyfile none;
   listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }};
@@ -38,7 +40,9 @@ ROOT_ZONE = f"$TTL 1\n. SOA ns. root. 1 1 1 1 1\n. NS ns.\nns. A 127.0.0.1\n{DOM
 
 
 class Setup(Fleet):
-    """Three hosts: a1 is the first name server and orders certificates, b1 is the second name server, and c1 runs the edge."""
+    """Three hosts: a1 is the first name server and orders certificates, b1 is the second name server, and c1 runs the
+    edge.
+    """
 
     def start(self) -> None:
         self.dns_port, self.authority = free_port(), Authority("ACME server")
@@ -48,11 +52,17 @@ class Setup(Fleet):
         self.start_name_server(a1, "")
         self.start_name_server(b1, f"ns1.{DOMAIN}")
         (self.place / "root.zone").write_text(ROOT_ZONE)
-        (self.place / "named.conf").write_text(RESOLVER.format(place=self.place, port=self.dns_port, domain=DOMAIN, second=b1.address))
+        (self.place / "named.conf").write_text(
+            RESOLVER.format(place=self.place, port=self.dns_port, domain=DOMAIN, second=b1.address)
+        )
         a1.start("named", "named", "-g", "-4", "-n1", "-c", self.place / "named.conf", port=self.dns_port)
         (a1.root / "var/lib/holdfast-acme").mkdir()
         for host in self.hosts:
-            host.env |= {"CURL_CA_BUNDLE": f"{self.place}/server-ca.pem", "SSL_CERT_FILE": f"{self.place}/roots.pem", "no_proxy": "*"}
+            host.env |= {
+                "CURL_CA_BUNDLE": f"{self.place}/server-ca.pem",
+                "SSL_CERT_FILE": f"{self.place}/roots.pem",
+                "no_proxy": "*",
+            }
         self.url = self.start_pebble()
 
     def start_name_server(self, host, challenge_server: str) -> None:
@@ -60,8 +70,12 @@ class Setup(Fleet):
         (directory / "zones").mkdir(parents=True)
         given = {
             "dns_failover_domain": DOMAIN,
-            "dns_failover_bind_address": f'"{host.address}:{self.dns_port}"\n run_dir => {directory}\n state_dir => {directory}',
-            "dns_failover_name_servers": [{"name": f"ns{n}.{DOMAIN}", "address": self.hosts[n - 1].address} for n in (1, 2)],
+            "dns_failover_bind_address": (
+                f'"{host.address}:{self.dns_port}"\n run_dir => {directory}\n state_dir => {directory}'
+            ),
+            "dns_failover_name_servers": [
+                {"name": f"ns{n}.{DOMAIN}", "address": self.hosts[n - 1].address} for n in (1, 2)
+            ],
             "dns_failover_regions": {"east": [{"zone": "a", "address": "127.0.0.1", "address6": "::1"}]},
             "dns_failover_challenge_server": challenge_server,
         }
@@ -79,14 +93,31 @@ class Setup(Fleet):
         settings |= dict.fromkeys(("certificate", "privateKey"), f"{self.place}/server.pem")
         (self.place / "pebble.json").write_text(json.dumps({"pebble": settings}))
         a1.env |= {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"}
-        a1.start(f"pebble{port}", "pebble", "-config", self.place / "pebble.json", "-dnsserver", f"127.0.0.1:{self.dns_port}", port=admin)
+        a1.start(
+            f"pebble{port}",
+            "pebble",
+            "-config",
+            self.place / "pebble.json",
+            "-dnsserver",
+            f"127.0.0.1:{self.dns_port}",
+            port=admin,
+        )
         tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.place / "server-ca.pem"))
         with (self.place / "roots.pem").open("ab") as roots:
-            roots.write(urllib.request.build_opener(tls, urllib.request.ProxyHandler({})).open(f"https://127.0.0.1:{admin}/roots/0").read())
+            roots.write(
+                urllib.request.build_opener(tls, urllib.request.ProxyHandler({}))
+                .open(f"https://127.0.0.1:{admin}/roots/0")
+                .read()
+            )
         return f"https://127.0.0.1:{port}/dir"
 
     def deploy(self, *entries: str, **options) -> str:
-        given = {"acme_directory_url": self.url, "acme_names": NAMES, "pki_public_names": NAMES, "acme_key_passphrase": PASSPHRASE}
+        given = {
+            "acme_directory_url": self.url,
+            "acme_names": NAMES,
+            "pki_public_names": NAMES,
+            "acme_key_passphrase": PASSPHRASE,
+        }
         given |= {"acme_key_file": f"{self.place}/acme.key", "acme_orders_here": "{{ inventory_hostname == 'a1' }}"}
         return self.play(*entries, **given | options)
 
@@ -99,13 +130,18 @@ class Setup(Fleet):
     def served(self, name: str, trust: str = "roots.pem") -> x509.Certificate | None:
         """Return the edge's certificate, or None if a client that trusts only `trust` rejects it."""
         context = ssl.create_default_context(cafile=self.place / trust)
-        with contextlib.suppress(ssl.SSLCertVerificationError), socket.create_connection(("127.0.0.1", self.edge), 10) as plain:
+        with (
+            contextlib.suppress(ssl.SSLCertVerificationError),
+            socket.create_connection(("127.0.0.1", self.edge), 10) as plain,
+        ):
             with context.wrap_socket(plain, server_hostname=name) as link:
                 return x509.load_der_x509_certificate(link.getpeercert(binary_form=True))
         return None
 
     def delivered(self) -> x509.Certificate:
-        """Run renewal on the edge's host, wait until the edge presents the last ordered certificate, and return that certificate."""
+        """Run renewal on the edge's host, wait until the edge presents the last ordered certificate, and return that
+        certificate.
+        """
         ordered = x509.load_pem_x509_certificate(self.chain.read_bytes())
         assert self.hosts[2].renew() == set()
         wait_for(
@@ -136,7 +172,9 @@ def test_the_edge_serves_the_first_ordered_certificate(acme):
     assert acme.served(NAMES[0], "ca.pem") == c1.certificate(), "the edge must use the private CA until the first order"
     succeeded(acme.order())
     first = acme.delivered()
-    assert acme.served("c1", "ca.pem") == acme.served("127.0.0.1", "ca.pem") == c1.certificate(), "other names must use the private CA"
+    assert acme.served("c1", "ca.pem") == acme.served("127.0.0.1", "ca.pem") == c1.certificate(), (
+        "other names must use the private CA"
+    )
     assert a1.renew() == set() and (a1.root / "etc/holdfast/edge/public/public.pem").stat().st_mode & 0o777 == 0o400
     assert succeeded(acme.order()).stdout == "" and acme.delivered() == first, "a fresh certificate must not be renewed"
     assert acme.deploy("acme/key", "acme/edge", "acme/main").count("changed=0 ") == 3
@@ -146,7 +184,9 @@ def test_the_certificate_is_renewed_at_half_its_lifetime(acme):
     first, clock = acme.delivered(), acme.hosts[0].root / "bin/date"
     half = int(first.not_valid_before_utc.timestamp() + first.not_valid_after_utc.timestamp()) // 2
     for now, renewed in ((half - 60, False), (half + 60, True)):
-        write_program(clock, f'#!/bin/sh\nif [ "$*" = +%s ]; then echo {now}; else exec {shutil.which("date")} "$@"; fi\n')
+        write_program(
+            clock, f'#!/bin/sh\nif [ "$*" = +%s ]; then echo {now}; else exec {shutil.which("date")} "$@"; fi\n'
+        )
         succeeded(acme.order())
         assert (acme.delivered() != first) == renewed
     clock.unlink()
@@ -164,7 +204,9 @@ class RateLimited(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         directory = {name: f"{url}/{name}" for name in ("newNonce", "newAccount", "newOrder", "revokeCert")}
         if self.command != "HEAD":
-            self.wfile.write(json.dumps({"type": "urn:ietf:params:acme:error:rateLimited"} if limited else directory).encode())
+            self.wfile.write(
+                json.dumps({"type": "urn:ietf:params:acme:error:rateLimited"} if limited else directory).encode()
+            )
 
     do_GET = do_HEAD = do_POST  # noqa: N815
 

@@ -1,4 +1,7 @@
-"""The `holdfast` wrapper on a host picks a suitable container and passes it host facts. A fake `docker` echoes its arguments."""
+"""The `holdfast` wrapper on a host picks a suitable container and passes it host facts.
+
+A fake `docker` echoes its arguments.
+"""
 
 import os
 import subprocess
@@ -8,7 +11,9 @@ import pytest
 from tests.support import ROOT
 from tests.support.stubs import Exec, Reply, Stub
 
-FACTS = " ".join(f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT"))
+FACTS = " ".join(
+    f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT")
+)
 IN_INSTANCE = "exec --interactive * app_* holdfast *"
 ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "app_cp_1", "app_ap_1", "edge"]
 
@@ -59,8 +64,12 @@ def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containe
 def test_a_token_file_on_the_host_is_passed_through_stdin(tmp_path):
     (tmp_path / "token").write_text("secret of an admin")
     docker = {IN_INSTANCE: lambda call: Exec(["sh", "-c", 'echo "$0"; cat', call.line])}
-    code, output = run_wrapper(tmp_path, ["app_cp_1"], "breaker", "db_g1", "--auto", "--token-file", str(tmp_path / "token"), docker=docker)
-    assert code == 0 and output.endswith("app_cp_1 holdfast breaker db_g1 --auto --token-file /dev/stdin\nsecret of an admin"), output
+    code, output = run_wrapper(
+        tmp_path, ["app_cp_1"], "breaker", "db_g1", "--auto", "--token-file", str(tmp_path / "token"), docker=docker
+    )
+    assert code == 0 and output.endswith(
+        "app_cp_1 holdfast breaker db_g1 --auto --token-file /dev/stdin\nsecret of an admin"
+    ), output
 
 
 def test_a_read_only_command_is_retried_if_its_instance_is_killed(tmp_path):
@@ -110,9 +119,21 @@ def test_without_access_to_docker_the_error_suggests_sudo(tmp_path):
         (ALL, ["region", "status"], f"exec --interactive {FACTS} app_cp_1 holdfast region status"),
         (["app_cp_2", "app_ap_1"], ["repair", "--all"], f"exec --interactive {FACTS} app_cp_2 holdfast repair --all"),
         (["app_ap_1"], ["repair", "db_g1"], f"exec --interactive {FACTS} app_ap_1 holdfast repair db_g1"),
-        (["db_g1"], ["region", "status"], f"compose run --rm --no-deps --no-TTY {FACTS} --entrypoint holdfast app_cp_1 region status"),
-        (ALL, ["backup", "list", "--store", "/srv/b/db_g2"], "exec backup_db_g2 holdfast backup list --store /srv/b/db_g2"),
-        (ALL, ["backup", "compare", "db_g1", "--socket", "/x"], "exec backup_db_g1 holdfast backup compare db_g1 --socket /x"),
+        (
+            ["db_g1"],
+            ["region", "status"],
+            f"compose run --rm --no-deps --no-TTY {FACTS} --entrypoint holdfast app_cp_1 region status",
+        ),
+        (
+            ALL,
+            ["backup", "list", "--store", "/srv/b/db_g2"],
+            "exec backup_db_g2 holdfast backup list --store /srv/b/db_g2",
+        ),
+        (
+            ALL,
+            ["backup", "compare", "db_g1", "--socket", "/x"],
+            "exec backup_db_g1 holdfast backup compare db_g1 --socket /x",
+        ),
     ],
 )
 def test_each_command_runs_in_a_suitable_container(tmp_path, running, arguments, expected):

@@ -54,7 +54,9 @@ class Machine:
     def subcommands(self) -> list[str]:
         """The subcommands called so far, in order."""
         verbs = {"collect", "prune", "backup", "unlock", "forget", "snapshots", "check", "restore", "stats"}
-        return [next(w for w in call if w in verbs - ({"backup"} if call[0] == "docker" else set())) for call in self.calls]
+        return [
+            next(w for w in call if w in verbs - ({"backup"} if call[0] == "docker" else set())) for call in self.calls
+        ]
 
 
 @pytest.fixture
@@ -66,7 +68,13 @@ def machine(tmp_path, monkeypatch):
 def host(machine, tmp_path, monkeypatch):
     """The holdfast-backup job of a zone host."""
     module = load("holdfast-backup")
-    settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 20, "local_hours": 72}
+    settings = {
+        "host": "a1",
+        "data": f"{tmp_path}/data",
+        "store": f"{tmp_path}/store",
+        "census_hours": 20,
+        "local_hours": 72,
+    }
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))
     monkeypatch.setattr(module, "SETTINGS", tmp_path / "settings.json")
     monkeypatch.setattr(module, "STATE", tmp_path / "state")
@@ -86,7 +94,9 @@ def test_the_first_backup_takes_a_census_prunes_and_uploads(host, machine):
     assert host.main("db_g1") == 0
     assert machine.subcommands() == ["collect", "prune", "stats", "backup"]
     collect, prune, _, copy = machine.calls
-    assert collect[-1] == "--census" and copy[-2:] == [f"{machine.place}/store/db_g1/{part}" for part in ("sets", "files")]
+    assert collect[-1] == "--census" and copy[-2:] == [
+        f"{machine.place}/store/db_g1/{part}" for part in ("sets", "files")
+    ]
     assert "--ignore-ctime" in copy and prune[-2:] == ["--keep-hours", "72"]
     assert abs((metric(machine, "last_success_timestamp_seconds") or 0) - time.time()) < 60
     assert metric(machine, "last_moment_timestamp_seconds") == datetime(2026, 5, 1, 10, 14, 59, tzinfo=UTC).timestamp()
@@ -101,7 +111,10 @@ def test_later_backups_skip_the_census_until_it_is_due(host, machine):
 
 
 def test_a_restored_or_resynced_node_gets_a_census_immediately(host, machine):
-    """Without a new key census, no drill could verify the node's newest backup until the next day. A failed census is retried."""
+    """Without a new key census, no drill could verify the node's newest backup until the next day.
+
+    A failed census is retried.
+    """
     assert host.main("db_g1") == 0
     new_chain = COLLECTED.replace('"1"', '"2"')
     machine.answer(("--census", 3, '{"why": "db_g1 does not answer"}'), ("collect", 0, new_chain))
@@ -138,7 +151,9 @@ def test_a_backup_is_retried_while_its_container_is_being_replaced(host, machine
     machine.answer(("collect", *failure))
     assert host.main("db_g1") == 1, "the backup must fail if the container does not return"
     assert machine.subcommands() == ["collect", "collect", "stats", "backup"]
-    monkeypatch.setattr(host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))}))
+    monkeypatch.setattr(
+        host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))})
+    )
     assert host.main("db_g1") == 0
 
 
@@ -173,7 +188,9 @@ def keep(machine, tmp_path, monkeypatch):
         "drill_max_age_minutes": 30,
     }
     settings |= {"repository": ""}  # the repositories are local
-    (tmp_path / "settings.json").write_text(json.dumps(settings | {"image": "restore:1", "metrics_directory": str(tmp_path)}))
+    (tmp_path / "settings.json").write_text(
+        json.dumps(settings | {"image": "restore:1", "metrics_directory": str(tmp_path)})
+    )
     for name in ("settings.json", "password", "state"):
         monkeypatch.setattr(module, name.split(".")[0].upper(), tmp_path / name)
     monkeypatch.setattr(module, "LOCK", tmp_path / "lock")
@@ -185,7 +202,13 @@ def keep(machine, tmp_path, monkeypatch):
 def snapshot(minutes_ago: float, now: float) -> dict[str, Any]:
     stamp = datetime.fromtimestamp(now - minutes_ago * 60, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f") + "123Z"
     name = f"{minutes_ago:.0f}"
-    return {"time": stamp, "id": name, "short_id": name, "tags": ["db_g1"], "paths": ["/s/db_g1/files", "/s/db_g1/sets"]}
+    return {
+        "time": stamp,
+        "id": name,
+        "short_id": name,
+        "tags": ["db_g1"],
+        "paths": ["/s/db_g1/files", "/s/db_g1/sets"],
+    }
 
 
 def test_a_drill_picks_a_snapshot_that_covers_the_requested_time(keep):
@@ -197,7 +220,8 @@ def test_a_drill_picks_a_snapshot_that_covers_the_requested_time(keep):
         return str(keep.choose(snapshots, timestamp, now, 30)["id"])
 
     assert keep.choose(snapshots, "newest", now, 30)["id"] == "5"
-    # The first snapshot uploaded after the requested time may hold data from before that time, so the drill takes the next one.
+    # The first snapshot uploaded after the requested time may hold data from before that time, so the drill takes the
+    # next one.
     assert [taken(55), taken(45), taken(10)] == ["40", "5", "5"]
     with pytest.raises(keep.Failed, match="after the newest backup"):
         taken(4)
@@ -249,15 +273,21 @@ def test_a_repository_timeout_is_reported_with_its_cause(keep, machine, monkeypa
 
 def drill(keep: ModuleType, machine: Machine, code: int) -> int:
     restored = json.dumps({"event": "BACKUP_RESTORED", "moment": "2026-05-01T10:14:59Z", "bytes": 5, "seconds": 0.1})
-    verified = json.dumps({"event": "BACKUP_VERIFIED", "keys": 3, "same": 3, "younger": 0, "census": "c", "load_sec": [0.1] * 3})
+    verified = json.dumps(
+        {"event": "BACKUP_VERIFIED", "keys": 3, "same": 3, "younger": 0, "census": "c", "load_sec": [0.1] * 3}
+    )
     answers = [("snapshots", 0, json.dumps([snapshot(1, time.time())])), ("--target", 0, ""), ("--into", 0, restored)]
-    machine.answer(*answers, ("verify", code, verified if not code else '{"event": "BACKUP_DIFFERS", "wrong_count": 1}'))
+    machine.answer(
+        *answers, ("verify", code, verified if not code else '{"event": "BACKUP_DIFFERS", "wrong_count": 1}')
+    )
     return int(keep.main(["drill", "a1", "db_g1", "newest"]))
 
 
 def test_a_drill_restores_without_a_network_and_removes_its_scratch_files(keep, machine, monkeypatch):
     ran = keep.run
-    monkeypatch.setattr(keep, "run", lambda command, *more, **options: "" if command[0] == "chown" else ran(command, *more, **options))
+    monkeypatch.setattr(
+        keep, "run", lambda command, *more, **options: "" if command[0] == "chown" else ran(command, *more, **options)
+    )
     assert drill(keep, machine, 0) == 0
     started = [call for call in machine.calls if call[:2] == ["docker", "run"]]
     assert len(started) == 2 and all(call[call.index("--network") + 1] == "none" for call in started)
@@ -275,7 +305,9 @@ def test_a_drill_restores_without_a_network_and_removes_its_scratch_files(keep, 
 @pytest.mark.parametrize("outcome", ["passed", "failed", "crashed"])
 def test_the_timer_leaves_a_record_however_the_drill_ends(keep, machine, monkeypatch, outcome):
     def restore(*_):
-        assert history.runs(keep.RECORDS)[0].drill.verdict == "interrupted", "a killed drill must leave an interrupted record"
+        assert history.runs(keep.RECORDS)[0].drill.verdict == "interrupted", (
+            "a killed drill must leave an interrupted record"
+        )
         if outcome != "passed":
             raise keep.Failed("a key differs") if outcome == "failed" else MemoryError()
         return {}
@@ -288,7 +320,10 @@ def test_the_timer_leaves_a_record_however_the_drill_ends(keep, machine, monkeyp
     with pytest.raises(MemoryError) if outcome == "crashed" else contextlib.nullcontext():
         assert keep.usable(arguments) and keep.main(arguments) == int(outcome == "failed")
     run, previous = history.runs(keep.RECORDS)
-    assert (run.drill.verdict, run.drill.text("previous_run")) == (outcome.replace("crashed", "failed"), previous.name) and run.drill.ended
+    assert (run.drill.verdict, run.drill.text("previous_run")) == (
+        outcome.replace("crashed", "failed"),
+        previous.name,
+    ) and run.drill.ended
 
 
 DAY = 86400.0
@@ -303,7 +338,9 @@ class Retention:
 
     def add(self, *claimed: float) -> None:
         for timestamp in claimed:
-            self.snapshots.append({**snapshot(0, timestamp), "id": f"{len(self.snapshots)} of {timestamp}", "hostname": "a1"})
+            self.snapshots.append(
+                {**snapshot(0, timestamp), "id": f"{len(self.snapshots)} of {timestamp}", "hostname": "a1"}
+            )
 
     def run(self, now: float, keep_days: float = 35) -> list[str]:
         self.noted = self.keep.note(self.snapshots, self.noted, now)
@@ -342,7 +379,9 @@ def test_a_long_outage_does_not_age_earlier_snapshots(keep, state_survives):
     for day in range(100, 137):
         retention.add(now + day * DAY)
         expired.append(retention.run(now + day * DAY))
-    assert expired[:3] == [[]] * 3 and max(map(len, expired)) == 1, "at most one snapshot a day may expire after the outage"
+    assert expired[:3] == [[]] * 3 and max(map(len, expired)) == 1, (
+        "at most one snapshot a day may expire after the outage"
+    )
     assert all(keep.seconds(copy["time"]) > now for copy in retention.snapshots)
 
 
@@ -357,7 +396,9 @@ def test_a_wrong_clock_of_the_operations_host_removes_nothing_early(keep, skew_d
 def test_an_invalid_snapshot_date_does_not_break_retention(keep):
     retention, now = Retention(keep), 1_780_000_000.0
     retention.add(now)
-    retention.snapshots += [{"id": name, "time": name} for name in ("0000-01-01T00:00:00Z", "0001-01-01T00:00:00+23:59")]
+    retention.snapshots += [
+        {"id": name, "time": name} for name in ("0000-01-01T00:00:00Z", "0001-01-01T00:00:00+23:59")
+    ]
     retention.run(now)
     assert retention.snapshots[0]["id"] == f"0 of {now}"
 
@@ -368,7 +409,9 @@ def test_a_damaged_repository_counts_as_not_checked(keep, machine, capsys):
     assert [verb for verb in machine.subcommands() if verb != "snapshots"] == ["unlock", "check"]
     checked = 'holdfast_backup_check_last_success_timestamp_seconds{host="a1"}'
     before = values(machine.place / "holdfast_backup_server.prom")[checked]
-    machine.answer(("snapshots", 0, json.dumps([snapshot(1, time.time())])), ("check", 1, "Fatal: repository contains errors"))
+    machine.answer(
+        ("snapshots", 0, json.dumps([snapshot(1, time.time())])), ("check", 1, "Fatal: repository contains errors")
+    )
     assert keep.main(["retain"]) == 1
     assert values(machine.place / "holdfast_backup_server.prom")[checked] == before
     assert "repository contains errors" in capsys.readouterr().out
@@ -383,7 +426,9 @@ def test_metrics_omit_removed_hosts_and_nodes(keep):
 
 
 def test_each_data_subset_is_checked_once_a_week(keep):
-    assert {keep.part(1_780_000_000.0 + day * 86400, 7) for day in range(7)} == {f"{number}/7" for number in range(1, 8)}
+    assert {keep.part(1_780_000_000.0 + day * 86400, 7) for day in range(7)} == {
+        f"{number}/7" for number in range(1, 8)
+    }
 
 
 @pytest.mark.parametrize(
@@ -407,7 +452,9 @@ def test_only_valid_arguments_are_accepted(keep, given, usable):
 
 
 def test_remote_metadata_is_downloaded_again_once_a_week(keep, machine, monkeypatch):
-    keep.SETTINGS.write_text(json.dumps(json.loads(keep.SETTINGS.read_text()) | {"repository": "s3:stub", "hosts": ["a1"]}))
+    keep.SETTINGS.write_text(
+        json.dumps(json.loads(keep.SETTINGS.read_text()) | {"repository": "s3:stub", "hosts": ["a1"]})
+    )
     for subset, cached in (("1/7", False), ("2/7", True)):
         machine.answer()
         monkeypatch.setattr(keep, "part", lambda *_, subset=subset: subset)

@@ -16,7 +16,10 @@ from tests.support.programs import succeeded
 from tests.support.role_modules import load
 from tests.support.waiting import wait_for
 
-BIND = "import socket, sys; socket.create_server((sys.argv[1], 5001), family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
+BIND = (
+    "import socket, sys; socket.create_server((sys.argv[1], 5001), "
+    "family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
+)
 
 
 @pytest.fixture
@@ -64,7 +67,13 @@ def keys(host):
     for number in range(7):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", host.place / f"key{number}"], check=True)
         subprocess.run(["ssh-add", "-q", host.place / f"key{number}"], env={"SSH_AUTH_SOCK": str(socket)}, check=True)
-    options = [f"-oIdentityAgent={socket}", "-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null", "-F/dev/null", "-p2222"]
+    options = [
+        f"-oIdentityAgent={socket}",
+        "-oStrictHostKeyChecking=no",
+        "-oUserKnownHostsFile=/dev/null",
+        "-F/dev/null",
+        "-p2222",
+    ]
     yield ["ssh", *options, "backup@127.0.0.1"]
     agent.terminate()
     agent.wait()
@@ -75,7 +84,12 @@ def test_an_admin_with_many_keys_logs_in_even_after_failed_attempts(host, keys):
     # The sandbox has no systemd, so stub systemctl. test_ssh_access.py covers the restart and the rollback.
     (host.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
     (host.etc / "ssh/sshd_config").write_text("Include /etc/ssh/sshd_config.d/10-holdfast.conf\n")
-    assert host.run("sh", "-c", "mount -t tmpfs tmpfs /usr/local/sbin && ln -s /bin/true /usr/local/sbin/systemctl").returncode == 0
+    assert (
+        host.run(
+            "sh", "-c", "mount -t tmpfs tmpfs /usr/local/sbin && ln -s /bin/true /usr/local/sbin/systemctl"
+        ).returncode
+        == 0
+    )
     done = succeeded(host.play("baseline", "ssh", firewall_admin_networks=["127.0.0.5/8", "2001:db8::/32"]))
 
     server = host.serve_ssh("-f", "/etc/ssh/sshd_config.d/10-holdfast.conf", known=host.place / "key6.pub")
@@ -104,7 +118,9 @@ def test_configured_time_servers_replace_debians_pool(host):
         service = host.start(program, "-x", "-d", "-u", "root", "-f", "/etc/chrony/chrony.conf")
         try:
             command = ["chronyc", "-c", "-N", "sources", "-a"]
-            wait_for("chronyd answers or exits", lambda: service.poll() is not None or host.run(*command).returncode == 0)
+            wait_for(
+                "chronyd answers or exits", lambda: service.poll() is not None or host.run(*command).returncode == 0
+            )
             assert service.poll() is None, service.communicate()
             return {line.split(",")[2] for line in succeeded(host.run(*command)).stdout.splitlines()}
         finally:
@@ -128,7 +144,9 @@ def assert_leases_tolerate_slewing(host):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("config", ["rtcsync", "confdir /etc/chrony/conf.d\nmaxslewrate 90000\n"], ids=["ignores", "overrides"])
+@pytest.mark.parametrize(
+    "config", ["rtcsync", "confdir /etc/chrony/conf.d\nmaxslewrate 90000\n"], ids=["ignores", "overrides"]
+)
 def test_the_slew_rate_is_limited_under_a_providers_chrony_conf(host, config):
     (host.etc / "chrony/conf.d").mkdir(parents=True, exist_ok=True)
     (host.etc / "chrony/chrony.conf").write_text(config)
@@ -141,10 +159,14 @@ def test_the_slew_rate_is_limited_under_a_providers_chrony_conf(host, config):
 def test_only_the_security_archive_is_installed_unattended(tmp_path):
     option = "Unattended-Upgrade::Origins-Pattern"
     (parts := tmp_path / "parts").mkdir()
-    (parts / "50unattended-upgrades").write_text(option + ' { "origin=Debian,codename=${distro_codename},label=Debian"; };\n')
+    (parts / "50unattended-upgrades").write_text(
+        option + ' { "origin=Debian,codename=${distro_codename},label=Debian"; };\n'
+    )
     shutil.copy(ROOT / "roles/baseline/files/unattended-upgrades.conf", parts / "60holdfast-unattended-upgrades")
     (tmp_path / "apt.conf").write_text(f'Dir::Etc::Parts "{parts}";\n')
-    dump = subprocess.check_output(["apt-config", "dump", option], env=os.environ | {"APT_CONFIG": f"{tmp_path}/apt.conf"}, text=True)
+    dump = subprocess.check_output(
+        ["apt-config", "dump", option], env=os.environ | {"APT_CONFIG": f"{tmp_path}/apt.conf"}, text=True
+    )
     assert re.findall(r"label=([\w-]+)", dump) == ["Debian-Security"]
 
 
@@ -156,7 +178,10 @@ def test_sshd_denies_a_revoked_key_that_googles_agent_restored(host, keys):
     server = host.serve_ssh("-f", "/dev/null", known=host.place / "authorized")
     try:
         for use in (["echo in"], ["-W127.0.0.1:2222"]):
-            logins = [[*keys, "-n", "-oIdentitiesOnly=yes", f"-oIdentityFile={host.place}/key{number}", *use] for number in (0, 1)]
+            logins = [
+                [*keys, "-n", "-oIdentitiesOnly=yes", f"-oIdentityFile={host.place}/key{number}", *use]
+                for number in (0, 1)
+            ]
             assert [host.run(*login, input="\n").returncode == 0 for login in logins] == [False, True]
     finally:
         server.terminate()

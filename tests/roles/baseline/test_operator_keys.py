@@ -10,7 +10,8 @@ from tests.support.role_modules import load
 
 authorized = load("baseline", "baseline_authorized_keys")
 ANNA, BEN, PROVIDER = (
-    Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode() for _ in "abc"
+    Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()
+    for _ in "abc"
 )
 MARKER = "# Added by Google"
 PRIVATE = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
@@ -26,7 +27,9 @@ def test_a_listed_key_is_adopted_with_its_options_and_can_then_be_removed():
     )
     assert authorized.updated(lines, {ANNA: "anna", BEN: "ben"})[0] == lines
     lines, removed, _ = authorized.updated([*lines, f"{ANNA} copied again"], {BEN: "ben"})
-    assert lines == [f"# {ANNA} holdfast-revoked:anna", *given[:2], f"{BEN} holdfast:ben"] and list(removed.values()) == ["anna"]
+    assert lines == [f"# {ANNA} holdfast-revoked:anna", *given[:2], f"{BEN} holdfast:ben"] and list(
+        removed.values()
+    ) == ["anna"]
     assert authorized.updated(given, {})[0] == given
 
 
@@ -49,7 +52,11 @@ def deploy(lines, operators):
 
 def admitted(lines):
     """The keys that can log in: sshd uses a key's first line, which must have no restricting options."""
-    return {key for key in (ANNA, BEN) if next((line for line in lines if key in line and line[0] != "#"), "").startswith(key)}
+    return {
+        key
+        for key in (ANNA, BEN)
+        if next((line for line in lines if key in line and line[0] != "#"), "").startswith(key)
+    }
 
 
 @pytest.mark.parametrize("reboot_first", [False, True])
@@ -81,11 +88,14 @@ def test_an_operators_key_file_may_have_several_keys_a_bom_and_crlf(tmp_path):
     (tmp_path / "anna.pub").write_text(f"\ufeff{ANNA} laptop\r\n\r\n# desktop\r\n{BEN}")
     (tmp_path / "README.md").write_text("Ask on-call.\n")
     assert (
-        operator_keys.operator_keys(str(tmp_path)) == {ANNA: "anna", BEN: "anna"} and operator_keys.operator_keys(f"{tmp_path}/none") == {}
+        operator_keys.operator_keys(str(tmp_path)) == {ANNA: "anna", BEN: "anna"}
+        and operator_keys.operator_keys(f"{tmp_path}/none") == {}
     )
 
 
-@pytest.mark.parametrize("text", [PRIVATE, ANNA[:-8], ANNA.replace("ssh-ed25519", "ssh-rsa"), "<html>Not Found</html>"], ids=len)
+@pytest.mark.parametrize(
+    "text", [PRIVATE, ANNA[:-8], ANNA.replace("ssh-ed25519", "ssh-rsa"), "<html>Not Found</html>"], ids=len
+)
 def test_an_invalid_public_key_is_rejected(tmp_path, text):
     (tmp_path / "ben.pub").write_text(text)
     with pytest.raises(AnsibleFilterError, match=r"ben\.pub"):

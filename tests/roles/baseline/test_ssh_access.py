@@ -1,4 +1,6 @@
-"""Roles baseline and firewall never lock the operator out: Ansible connects over SSH to a real sshd in its own namespaces."""
+"""Roles baseline and firewall never lock the operator out: Ansible connects over SSH to a real sshd in its own
+namespaces.
+"""
 
 import json
 import os
@@ -20,7 +22,10 @@ SYSTEMCTL = Path(__file__).with_name("systemctl.sh").read_text()
 
 
 class Server(OwnHost):
-    """A typical new cloud server: only root, with a key and a console password. Only the SSH config names the user and port."""
+    """A typical new cloud server: only root, with a key and a console password.
+
+    Only the SSH config names the user and port.
+    """
 
     def __init__(self, place):
         super().__init__(place)
@@ -28,20 +33,26 @@ class Server(OwnHost):
         (self.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
         (self.etc / "own").mkdir()
         write_program(self.etc / "own/systemctl", SYSTEMCTL)
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SUDO_", "SSH_"))}
+        self.env = {
+            name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SUDO_", "SSH_"))
+        }
         self.env["PATH"] = f"/etc/own:{PATH}"
-        # All test hosts have the same address, so with the default ControlPath directory SSH would reuse another test's connection.
+        # All test hosts have the same address, so with the default ControlPath directory SSH would reuse another test's
+        # connection.
         self.env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = "/run/ansible-control"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / "key"], check=True)
         for old in self.etc.glob("ssh/sshd_config.d/*"):
             old.unlink()
         (self.etc / "ssh/sshd_config").write_text(
-            "Include /etc/ssh/sshd_config.d/*.conf\nPort 2222\nPidFile /run/sshd.pid\nHostKey /etc/ssh/ssh_host_ed25519_key\n"
-            f"StrictModes no\nAuthorizedKeysFile {place}/key.pub\nSetEnv PATH={self.env['PATH']}\nSubsystem sftp internal-sftp\n"
+            "Include /etc/ssh/sshd_config.d/*.conf\nPort 2222\nPidFile /run/sshd.pid\n"
+            "HostKey /etc/ssh/ssh_host_ed25519_key\n"
+            f"StrictModes no\nAuthorizedKeysFile {place}/key.pub\nSetEnv PATH={self.env['PATH']}\n"
+            "Subsystem sftp internal-sftp\n"
         )
         (place / "known").write_text(f"[127.0.0.1]:2222 {(self.etc / 'ssh/ssh_host_ed25519_key.pub').read_text()}")
         (place / "config").write_text(
-            f"User root\nPort 2222\nIdentityFile {place}/key\nUserKnownHostsFile {place}/known\nControlPath /run/shared\n"
+            f"User root\nPort 2222\nIdentityFile {place}/key\nUserKnownHostsFile {place}/known\n"
+            "ControlPath /run/shared\n"
         )
         assert self.run("chpasswd", "--encrypted", input=CONSOLE_PASSWORD).returncode == 0
         assert self.run("systemctl", "restart", "ssh", env=self.env).returncode == 0
@@ -56,16 +67,24 @@ class Server(OwnHost):
             {"ansible.builtin.import_role": {"name": role, "tasks_from": entry, "rolespec_validate": False}}
             for role, entry in (name.split("/") for name in entries)
         ]
-        host = {"ansible_host": "127.0.0.1", "ansible_ssh_common_args": f"-F {self.place}/config", "firewall_admin_networks": ["127.0.0.1"]}
+        host = {
+            "ansible_host": "127.0.0.1",
+            "ansible_ssh_common_args": f"-F {self.place}/config",
+            "firewall_admin_networks": ["127.0.0.1"],
+        }
         host |= {"ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_remote_tmp": "/run/ansible"}
         (self.place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "tasks": tasks}]))
         (self.place / "hosts.json").write_text(json.dumps({"all": {"hosts": {"own": host | variables}}}))
         env = self.env | {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_STRATEGY": strategy} | (env or {})
-        done = self.run(ROOT / ".venv/bin/ansible-playbook", "-i", "hosts.json", "play.yml", env=env, stdin=subprocess.DEVNULL)
+        done = self.run(
+            ROOT / ".venv/bin/ansible-playbook", "-i", "hosts.json", "play.yml", env=env, stdin=subprocess.DEVNULL
+        )
         return done.returncode, done.stdout + done.stderr
 
     def change(self, *arguments, **options):
-        return self.run("sh", ROOT / "roles/baseline/files/holdfast-ssh-change", *arguments, env=self.env, **options).returncode
+        return self.run(
+            "sh", ROOT / "roles/baseline/files/holdfast-ssh-change", *arguments, env=self.env, **options
+        ).returncode
 
     def root_logs_in(self):
         return self.run("ssh", "-F", "config", "-S", "none", "-oBatchMode=yes", "127.0.0.1", "true").returncode == 0
@@ -117,7 +136,9 @@ def test_a_change_that_breaks_new_logins_is_rolled_back(server, strategy):
     """
     (server.etc / "ssh/sshd_config.d/50-provider.conf").write_text("AuthorizedKeysFile /run/keys\n")
     (server.etc / "own/systemctl").write_text(
-        SYSTEMCTL.replace("case", f"rm -f /run/keys; [ -e /etc/{DROP_IN} ] || cp {server.place}/key.pub /run/keys\ncase", 1)
+        SYSTEMCTL.replace(
+            "case", f"rm -f /run/keys; [ -e /etc/{DROP_IN} ] || cp {server.place}/key.pub /run/keys\ncase", 1
+        )
     )
     code, output = server.deploy("baseline/ssh", strategy=strategy)
     assert code == 2 and "Permission denied" in output, output
@@ -130,7 +151,11 @@ def test_a_rollback_restores_the_last_confirmed_ssh_configuration(server):
         assert server.change("apply", "--lock-root", input="PermitRootLogin no\n") == 0
     assert server.timer_is_running() and not server.root_logs_in() and not server.has_console_password()
     assert server.change("rollback") == 0
-    assert server.root_logs_in() and server.has_console_password() and (server.etc / DROP_IN).read_text() == "MaxAuthTries 9\n"
+    assert (
+        server.root_logs_in()
+        and server.has_console_password()
+        and (server.etc / DROP_IN).read_text() == "MaxAuthTries 9\n"
+    )
     assert server.change("confirm") == 1, "a confirmation that comes too late must fail the run"
 
 
@@ -179,7 +204,9 @@ def test_behind_port_forwarding_the_firewall_uses_the_hosts_own_ssh_port(server)
     # A failover skips preflight, so isolation must keep the real SSH port open even if firewall_ssh_port is wrong.
     (server.etc / "holdfast/firewall").mkdir(parents=True, exist_ok=True)
     code, output = server.deploy("firewall/isolate", firewall_ssh_port=2201, ansible_port=2201)
-    assert code == 0 and "dport { 2201, 2222 }" in server.run("nft", "list", "table", "inet", "holdfast_isolation").stdout, output
+    assert (
+        code == 0 and "dport { 2201, 2222 }" in server.run("nft", "list", "table", "inet", "holdfast_isolation").stdout
+    ), output
 
 
 @pytest.mark.long
@@ -188,7 +215,10 @@ def test_an_operator_logs_in_with_a_key_from_the_inventory_and_cannot_remove_tha
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", server.place / "second"], check=True)
     for name, key in (("anna", "key.pub"), ("ben", "second.pub")):
         (operators / f"{name}.pub").write_text((server.place / key).read_text())
-    shared = {"baseline_operators_directory": str(operators), "baseline_known_hosts_file": f"{server.place}/known_hosts"}
+    shared = {
+        "baseline_operators_directory": str(operators),
+        "baseline_known_hosts_file": f"{server.place}/known_hosts",
+    }
     entries = ("baseline/preflight", "baseline/ssh", "baseline/keys")
     (server.etc / "os-release").unlink()
     (server.etc / "os-release").write_text("ID=debian\nNAME=Debian\nVERSION_ID=13\n")
@@ -210,5 +240,15 @@ def test_an_operator_logs_in_with_a_key_from_the_inventory_and_cannot_remove_tha
     (server.place / "ben.pub").replace(operators / "anna.pub")
     code, output = server.deploy(*entries, strategy="linear", **ben)
     assert code == 0, output
-    login = ["ssh", "-F", "config", "-S", "none", "-oBatchMode=yes", "-oUserKnownHostsFile=known_hosts", "127.0.0.1", "true"]
+    login = [
+        "ssh",
+        "-F",
+        "config",
+        "-S",
+        "none",
+        "-oBatchMode=yes",
+        "-oUserKnownHostsFile=known_hosts",
+        "127.0.0.1",
+        "true",
+    ]
     assert "Permission denied" in server.run(*login).stderr

@@ -1,4 +1,7 @@
-"""The real plays that detect and switch the data format. Each host is a directory, from which a fake `docker` reads its state."""
+"""The real plays that detect and switch the data format.
+
+Each host is a directory, from which a fake `docker` reads its state.
+"""
 
 import json
 import os
@@ -20,7 +23,11 @@ from tests.support.role_modules import copy_common, copy_role, load, use_host_ro
 from tests.support.stubs import Call, Reply, Stub
 
 EMPTY = {"stored": 1, "deployed": False, "recovering": False}
-OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, "stored": 2}, EMPTY | {"deployed": True, "recovering": True}
+OLD, SWITCHED, REBUILT = (
+    EMPTY | {"deployed": True},
+    EMPTY | {"deployed": True, "stored": 2},
+    EMPTY | {"deployed": True, "recovering": True},
+)
 
 
 @pytest.mark.parametrize(
@@ -45,7 +52,9 @@ def test_the_data_format_is_derived_from_the_hosts_and_the_lock_file(hosts, comp
 def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypatch):
     module = load("_common", "data_format_host")
     monkeypatch.setattr(module, "EDGE_FILE", ROOT / "roles/edge/templates/haproxy.cfg.j2")
-    rules = re.search(r"(?m)^user service .*}} (.*)", (ROOT / "roles/redis_node/templates/users.acl.j2").read_text())[1].split()
+    rules = re.search(r"(?m)^user service .*}} (.*)", (ROOT / "roles/redis_node/templates/users.acl.j2").read_text())[
+        1
+    ].split()
     with running_node(tmp_path / "node") as node:
         port = node.get_connection_kwargs()["port"]
         Stub(tmp_path / "docker", {"ps *": "app_cp_1 2", "exec db_g1 *": redis_cli(port), "exec app_cp_1 *health*": ""})
@@ -59,7 +68,10 @@ def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypat
     assert [text.split()[0] for text in after["obstacles"] + after["pending"]] == ["app_cp_1"]
 
 
-IMAGES = {name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}" for name, digit in (("old", "a"), ("new", "b"), ("tfstate", "c"))}
+IMAGES = {
+    name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}"
+    for name, digit in (("old", "a"), ("new", "b"), ("tfstate", "c"))
+}
 
 
 def deployed(call: Call, key: str) -> str:
@@ -121,14 +133,23 @@ class Deployment:
 
     def run(self, name: str, plays: list[dict], *options: str, image: str = "new", **given) -> tuple[int, str]:
         secrets = {f"vault_{name}": name * 4 for name in ("app_secret_key", "redis_node_service_password")}
-        secrets["vault_app_api_tokens"] = [{"name": r, "role": r, "sha256": str(n) * 64} for n, r in enumerate(("read", "write", "admin"))]
-        variables = LOCAL | secrets | {"vault_app_secret_key_previous": "", "ansible_become": False, "app_image": IMAGES[image]}
-        variables |= {"host_root": f"{self.place}/{{{{ inventory_hostname }}}}", "production_state_dir": str(self.place / "state")}
+        secrets["vault_app_api_tokens"] = [
+            {"name": r, "role": r, "sha256": str(n) * 64} for n, r in enumerate(("read", "write", "admin"))
+        ]
+        variables = (
+            LOCAL | secrets | {"vault_app_secret_key_previous": "", "ansible_become": False, "app_image": IMAGES[image]}
+        )
+        variables |= {
+            "host_root": f"{self.place}/{{{{ inventory_hostname }}}}",
+            "production_state_dir": str(self.place / "state"),
+        }
         variables["evidence_lock_file"] = "{{ host_root }}/etc/holdfast/runbook.lock"
         groups = {"zones": {"children": {"region_east": {"hosts": self.hosts}}}, "operations": {"hosts": {"a": {}}}}
         (self.place / "prod/hosts.yml").write_text(json.dumps({"all": {"vars": variables, "children": groups}}))
         environment = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{self.place}:{os.environ['PATH']}"}
-        (file := self.place / f"runbooks/{name}.yml").write_text(yaml.dump([play | {"environment": environment} for play in plays]))
+        (file := self.place / f"runbooks/{name}.yml").write_text(
+            yaml.dump([play | {"environment": environment} for play in plays])
+        )
         if name == "site":
             file = file.rename(self.place / "site.yml")
             if not (self.place / "group_vars").exists():
@@ -147,7 +168,9 @@ class Deployment:
 
     def switch(self, *options: str, **given) -> tuple[int, str]:
         plays = yaml.safe_load((ROOT / "runbooks/switch_format.yml").read_text())
-        return self.run("switch_format", plays, *options, **{"reason": "a test of the switch"} | given, confirm="switch")
+        return self.run(
+            "switch_format", plays, *options, **{"reason": "a test of the switch"} | given, confirm="switch"
+        )
 
     def formats(self) -> list[int]:
         """The DATA_FORMAT in each host's Compose file."""
@@ -155,7 +178,9 @@ class Deployment:
         return [int(file["services"]["app_replicate"]["environment"].get("DATA_FORMAT", 1)) for file in files]
 
     def recorded(self) -> int:
-        return yaml.safe_load(self.lock.read_text())["versions"]["vars"].get("data_format", 1) if self.lock.exists() else 1
+        return (
+            yaml.safe_load(self.lock.read_text())["versions"]["vars"].get("data_format", 1) if self.lock.exists() else 1
+        )
 
 
 def passes(result: tuple[int, str]) -> str:
@@ -165,9 +190,16 @@ def passes(result: tuple[int, str]) -> str:
 
 @pytest.mark.parametrize(
     ("image", "data_format", "limited", "hint"),
-    [("old", 1, [], ""), ("old", 2, [], "holdfast-deploy images"), ("old", 1, ["billing"], "token revoke"), ("new", 2, ["billing"], "")],
+    [
+        ("old", 1, [], ""),
+        ("old", 2, [], "holdfast-deploy images"),
+        ("old", 1, ["billing"], "token revoke"),
+        ("new", 2, ["billing"], ""),
+    ],
 )
-def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(tmp_path, monkeypatch, image, data_format, limited, hint):
+def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(
+    tmp_path, monkeypatch, image, data_format, limited, hint
+):
     Stub(tmp_path / "docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     refusal = load("_common", "data_format_host").refusal(IMAGES[image], data_format, limited)
@@ -190,7 +222,11 @@ def test_preflight_refuses_settings_that_were_rolled_back(tmp_path, role):
         return {"ansible.builtin.include_role": {"name": role if name == "preflight" else "app", "tasks_from": name}}
 
     current = {"version": "aaaaaaaa-000000", "since": "1", "settings": {"all": {}}}
-    left = {"version": "bbbbbbbb-000000", "left": {"at": "2", "why": "slow"}, "settings": {"all": "{{ app_host_version.wanted.settings }}"}}
+    left = {
+        "version": "bbbbbbbb-000000",
+        "left": {"at": "2", "why": "slow"},
+        "settings": {"all": "{{ app_host_version.wanted.settings }}"},
+    }
     tasks = [entry("version"), {"ansible.builtin.set_fact": {"versions_known": [left, current]}}, entry("preflight")]
     code, output = Deployment(tmp_path).run("site", [{"hosts": "a", "tasks": tasks}])
     assert code == 2 and left["version"] in output, output[-3000:]
@@ -206,7 +242,12 @@ def test_runbooks_neither_add_nor_remove_the_state_backend(tmp_path):
 
     hosts = Deployment(tmp_path)
     passes(hosts.site())
-    older = {"version": "bbbbbbbb-000000", "images": {"app": IMAGES["new"], "edge": "edge"}, "settings": {"all": {}}, "since": "1"}
+    older = {
+        "version": "bbbbbbbb-000000",
+        "images": {"app": IMAGES["new"], "edge": "edge"},
+        "settings": {"all": {}},
+        "since": "1",
+    }
     (tmp_path / "prod/tfstate.yml").write_text(json.dumps({"all": {"vars": {"app_tfstate": True}}}))
     code, output = preflight(versions_known=[older])
     assert code != 0 and "holdfast-deploy site" in output and "app_tfstate" in output, output[-3000:]
@@ -222,7 +263,11 @@ def test_a_new_deployment_gets_format_2_and_refuses_an_older_image(tmp_path):
     assert (new.formats(), new.recorded()) == ([2, 2, 2], 2)
     new.lock.unlink()
     code, output = new.site("--limit=b", detect=False, image="old")
-    assert code != 0 and "holdfast-deploy images" in output and IMAGES["old"] not in (tmp_path / "b/opt/holdfast/app.yaml").read_text()
+    assert (
+        code != 0
+        and "holdfast-deploy images" in output
+        and IMAGES["old"] not in (tmp_path / "b/opt/holdfast/app.yaml").read_text()
+    )
 
 
 @pytest.mark.long

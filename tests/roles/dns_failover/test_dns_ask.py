@@ -1,4 +1,6 @@
-"""The action dns_failover_ask queries a real BIND from a host without dnspython, as release 0.2.0 left its name servers."""
+"""The action dns_failover_ask queries a real BIND from a host without dnspython, as release 0.2.0 left its name
+servers.
+"""
 
 import json
 import venv
@@ -45,6 +47,12 @@ def response(*texts: str, code: str = "NOERROR") -> str:
 def test_an_invalid_response_is_a_problem_and_not_an_error():
     parse = load("dns_failover", "dns_failover_ask", "action_plugins").parse
     assert parse("kv", "ns1", [response("a 1")], "")["epoch"] == 1
-    for packet in (response(), response("a b"), response("a 1", "b 2"), response("a 1", code="REFUSED"), response("a 1")[:-2]):
+    for packet in (
+        response(),
+        response("a b"),
+        response("a 1", "b 2"),
+        response("a 1", code="REFUSED"),
+        response("a 1")[:-2],
+    ):
         result = parse("kv", "ns1", [packet], "")
         assert not result["answers"] and result["epoch"] == -1 and result["problem"]

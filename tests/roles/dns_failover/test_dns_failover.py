@@ -1,4 +1,7 @@
-"""Switching the DNS records is atomic: all changes are served, or none. gdnsd is a stub here; Molecule tests the real one."""
+"""Switching the DNS records is atomic: all changes are served, or none.
+
+gdnsd is a stub here; Molecule tests the real one.
+"""
 
 import fcntl
 import json
@@ -29,8 +32,24 @@ class Server:
         self.zone = self.gdnsd / "zones/kv.example"
         self.unit = "active"
 
-    def serve(self, region="east", epoch=1, moves=False, config="edges\n", zone="@region@ @epoch@\n", check_mode=False, known=("", -1)):
-        given = {"domain": "kv.example", "config": config, "zone": zone, "region": region, "epoch": epoch, "moves": moves}
+    def serve(
+        self,
+        region="east",
+        epoch=1,
+        moves=False,
+        config="edges\n",
+        zone="@region@ @epoch@\n",
+        check_mode=False,
+        known=("", -1),
+    ):
+        given = {
+            "domain": "kv.example",
+            "config": config,
+            "zone": zone,
+            "region": region,
+            "epoch": epoch,
+            "moves": moves,
+        }
         given |= {"known_region": known[0], "known_epoch": known[1]}
         return MODULE.serve(given, check_mode, lambda: self.unit)
 
@@ -41,7 +60,9 @@ class Server:
         return self.called.read_text().split() if self.called.exists() else []
 
     def left_over(self) -> list[str]:
-        return [path.name for place in (self.gdnsd, self.gdnsd / "zones", self.state_directory) for path in place.glob(".*")]
+        return [
+            path.name for place in (self.gdnsd, self.gdnsd / "zones", self.state_directory) for path in place.glob(".*")
+        ]
 
 
 @pytest.fixture
@@ -71,7 +92,15 @@ def test_second_run_changes_nothing_and_keeps_the_region(server):
 
 def test_a_switchover_enables_health_based_dns_until_the_next_move_even_across_a_deployment(server):
     zone = "cp 3/1 DYNA multifo!@region@_cp"
-    given = {"domain": "kv.example", "config": "", "zone": zone, "region": "", "epoch": 0, "moves": False, "known_region": ""}
+    given = {
+        "domain": "kv.example",
+        "config": "",
+        "zone": zone,
+        "region": "",
+        "epoch": 0,
+        "moves": False,
+        "known_region": "",
+    }
     MODULE.serve(given | {"switchover": True}, False, lambda: "active")
     server.serve(zone=zone)
     assert server.zone.read_text() == "cp 1/1 DYNA metafo!east_cp"

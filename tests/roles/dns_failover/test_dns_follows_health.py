@@ -1,4 +1,7 @@
-"""With a witness, DNS points to the other region only while that region alone has a healthy edge. Uses the real gdnsd."""
+"""With a witness, DNS points to the other region only while that region alone has a healthy edge.
+
+Uses the real gdnsd.
+"""
 
 import subprocess
 from types import SimpleNamespace
@@ -28,11 +31,14 @@ def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outag
     (tmp_path / "zones").mkdir()
     for template, name in (("config", "config"), ("zone", "zones/kv.test")):
         text = render("dns_failover", template, **given)
-        (tmp_path / name).write_text(text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(tmp_path)))
+        (tmp_path / name).write_text(
+            text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(tmp_path))
+        )
 
     def report(east, west):
         targets = [
-            SimpleNamespace(address=address, health=SimpleNamespace(up=state == "UP")) for address, state in ((EAST, east), (WEST, west))
+            SimpleNamespace(address=address, health=SimpleNamespace(up=state == "UP"))
+            for address, state in ((EAST, east), (WEST, west))
         ]
         for mode in ("cp", "ap"):
             WATCH.write(mode, targets)

@@ -1,4 +1,7 @@
-"""The startup check: a name server that missed a DNS switch must not start with the old region. Its peer is a minimal fake."""
+"""The startup check: a name server that missed a DNS switch must not start with the old region.
+
+Its peer is a minimal fake.
+"""
 
 import json
 import socket
@@ -21,7 +24,10 @@ LOOPBACK = "127.0.53.1"
 
 
 class Peer:
-    """A peer that answers the TXT query for epoch.kv.example with ``text``. ``kind`` is the record type, ``code`` the RCODE."""
+    """A peer that answers the TXT query for epoch.kv.example with ``text``.
+
+    ``kind`` is the record type, ``code`` the RCODE.
+    """
 
     def __init__(self) -> None:
         self.text, self.kind, self.code, self.queries = "east 1", 16, 0, 0
@@ -97,7 +103,8 @@ def test_a_peer_that_hangs_does_not_block_startup(peer, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("field", "value"), [("text", "rubbish"), ("text", "west four"), ("kind", 1), ("code", 5), ("answer", lambda _: b"")]
+    ("field", "value"),
+    [("text", "rubbish"), ("text", "west four"), ("kind", 1), ("code", 5), ("answer", lambda _: b"")],
 )
 def test_an_invalid_answer_does_not_block_startup(peer, monkeypatch, field, value):
     monkeypatch.setattr(MODULE, "PATIENCE_SEC", 0.3)

@@ -14,7 +14,9 @@ from tests.support.programs import write_program
 ASK = Path(__file__).with_name("fake_ask.py")
 INVENTORY = {
     "dns_failover_domain": "kv.example",
-    "dns_failover_regions": {region: [{"zone": region, "address": f"192.0.2.{n}"}] for n, region in enumerate(("east", "west"), 1)},
+    "dns_failover_regions": {
+        region: [{"zone": region, "address": f"192.0.2.{n}"}] for n, region in enumerate(("east", "west"), 1)
+    },
     "dns_failover_initial_region": "east",
     "dns_failover_bind_address": "{{ inventory_hostname }}",
     "dns_failover_name_servers": [{"name": f"{name}.kv.example", "address": name} for name in ("one", "two")],
@@ -46,7 +48,11 @@ class Servers:
         text = module.read_text().replace('"/etc/gdnsd"', 'os.path.expandvars("$FAKED/$ME/gdnsd")')
         module.write_text(text.replace('"/etc/holdfast/dns_failover"', 'os.path.expandvars("$FAKED/$ME/held")'))
         (place / "bin").mkdir()
-        for name, script in {"gdnsd": "true", "gdnsdctl": f"! [ -e {place}/$ME/stuck ]", "systemctl": "echo active"}.items():
+        for name, script in {
+            "gdnsd": "true",
+            "gdnsdctl": f"! [ -e {place}/$ME/stuck ]",
+            "systemctl": "echo active",
+        }.items():
             write_program(place / "bin" / name, f"#!/bin/sh\n{script}\n")
         hosts = {"all": {"vars": INVENTORY, "hosts": {"one": {}, "two": {}}}}
         (place / "hosts.json").write_text(json.dumps(hosts))

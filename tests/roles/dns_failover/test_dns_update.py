@@ -67,17 +67,26 @@ def test_removing_or_adding_an_edge_changes_only_the_address_records(named):
     assert "no edge for region east" in refused(named, moves=False, addresses={"west": ["198.51.100.11"]})
 
 
-@pytest.mark.parametrize(("region", "epoch", "expected"), [("north", 2, "is taken"), ("east", 1, "is below 2"), ("west", 1, "is below 2")])
+@pytest.mark.parametrize(
+    ("region", "epoch", "expected"), [("north", 2, "is taken"), ("east", 1, "is below 2"), ("west", 1, "is below 2")]
+)
 def test_an_epoch_not_above_the_current_one_is_refused(named, region, epoch, expected):
     named.apply("west", 2)
     with pytest.raises(MODULE.Taken) as problem:
         named.apply(region, epoch)
-    assert expected in str(problem.value) and "dns_failover_epoch 3 or higher" in str(problem.value) and problem.value.held == 2
+    assert (
+        expected in str(problem.value)
+        and "dns_failover_epoch 3 or higher" in str(problem.value)
+        and problem.value.held == 2
+    )
     assert named.records() == WEST
 
 
 def race(server, monkeypatch, *moves, **options):
-    """Race the updates, so that all read the records before any writes. Returns each one's `changed` or error message."""
+    """Race the updates, so that all read the records before any writes.
+
+    Returns each one's `changed` or error message.
+    """
     barrier, results = threading.Barrier(len(moves)), {}
     read = MODULE.Primary.records
 

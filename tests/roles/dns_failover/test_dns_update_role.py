@@ -13,7 +13,10 @@ INVENTORY = {
     "dns_failover_provider": "rfc2136",
     "dns_failover_domain": "kv.example",
     "dns_failover_regions": {
-        "east": [{"zone": "a", "address": "192.0.2.11", "address6": "2001:db8::11"}, {"zone": "b", "address": "192.0.2.12"}],
+        "east": [
+            {"zone": "a", "address": "192.0.2.11", "address6": "2001:db8::11"},
+            {"zone": "b", "address": "192.0.2.12"},
+        ],
         "west": [{"zone": "c", "address": "198.51.100.11"}],
     },
     "dns_failover_initial_region": "east",
@@ -42,7 +45,10 @@ class Play:
         (role / "tasks/rfc2136_install.yml").write_text("[]\n")
 
     def run(self, entry_point: str, *arguments: str, **variables) -> tuple[int, str]:
-        play = {"any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": entry_point}}]}
+        play = {
+            "any_errors_fatal": True,
+            "tasks": [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": entry_point}}],
+        }
         done = run_play(self.place, play, *arguments, hosts={"one": {}, "two": {}}, variables=INVENTORY | variables)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 

@@ -61,7 +61,9 @@ def test_one_passed_check_suffices_only_while_all_edges_are_down(tmp_path, monke
 
     def scripted(number, results):
         reasons = ({"1": "", "0": "refused", "f": MODULE.FENCED}[result] for result in results)
-        return SimpleNamespace(address=f"127.0.0.{number}", health=MODULE.Judge(), check=lambda: asyncio.sleep(0, next(reasons)))
+        return SimpleNamespace(
+            address=f"127.0.0.{number}", health=MODULE.Judge(), check=lambda: asyncio.sleep(0, next(reasons))
+        )
 
     async def next_round(_started, _interval):
         if await barrier.wait() == len(checks) - 1:
@@ -128,7 +130,9 @@ class Edge:
             writer.close()
 
 
-def with_edge(certificate: Path, scenario, host="edge", trusted=True, seconds: float = 30, zone="a", **addresses: str) -> None:
+def with_edge(
+    certificate: Path, scenario, host="edge", trusted=True, seconds: float = 30, zone="a", **addresses: str
+) -> None:
     """Run ``scenario`` against a fake edge. ``seconds`` is the check timeout."""
 
     async def run() -> None:

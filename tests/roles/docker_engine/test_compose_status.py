@@ -1,4 +1,7 @@
-"""A role skips Compose only if its containers are running, healthy and up to date. The sample output is from Compose 2.26."""
+"""A role skips Compose only if its containers are running, healthy and up to date.
+
+The sample output is from Compose 2.26.
+"""
 
 from types import SimpleNamespace
 

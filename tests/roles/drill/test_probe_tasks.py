@@ -46,7 +46,10 @@ class Site:
             "drill_ca_file": f"{self.place}/ca.crt",
             "drill_authorization_file": f"{self.place}/token",
         }
-        tasks = [{"ansible.builtin.include_role": {"name": "drill", "tasks_from": entry}, "vars": variables | more} for entry in entries]
+        tasks = [
+            {"ansible.builtin.include_role": {"name": "drill", "tasks_from": entry}, "vars": variables | more}
+            for entry in entries
+        ]
         done = run_play(self.place, {"tasks": tasks}, *options, PATH=path + os.environ["PATH"])
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout
@@ -95,13 +98,17 @@ def test_deferred_keys_stay_in_check_mode_and_without_credentials_or_a_route(sit
 
 @pytest.mark.long
 def test_short_probes_leave_no_keys(site, tmp_path):
-    site.play(tmp_path, "client", "judge", "times", "timed", drill_zones=[{"zone": "a"} | site.urls], drill_judge_seconds=5)
+    site.play(
+        tmp_path, "client", "judge", "times", "timed", drill_zones=[{"zone": "a"} | site.urls], drill_judge_seconds=5
+    )
     assert len(list(tmp_path.glob("*.jsonl"))) == 3 and not site.runs_with_keys()
 
 
 def test_a_probe_that_does_not_stop_fails_the_drill(site, tmp_path):
     write_program(tmp_path / "seq", "#!/bin/sh\necho 1\n")  # shortens the wait
-    with subprocess.Popen(["sh", "-c", "trap '' USR1; echo; read -r _"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as stuck:
+    with subprocess.Popen(
+        ["sh", "-c", "trap '' USR1; echo; read -r _"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as stuck:
         stuck.stdout.readline()
         (tmp_path / "probe.pid").write_text(str(stuck.pid))
         assert f"kill -KILL {stuck.pid}" in site.play(tmp_path, "end", code=2, path=f"{tmp_path}:")

@@ -12,7 +12,9 @@ NO_EDGE = {"status": -1}
 
 def problems(third=REPLICA, peer=PRIMARY, health=((STANDBY, STANDBY),), without=(), accepted=0):
     nodes = {"db_g1": REPLICA, "db_g2": REPLICA, "db_g3": third}
-    return drill_region_problems({"nodes": nodes, "peers": dict.fromkeys(nodes, peer)}, "east", health, without, accepted)
+    return drill_region_problems(
+        {"nodes": nodes, "peers": dict.fromkeys(nodes, peer)}, "east", health, without, accepted
+    )
 
 
 @pytest.mark.parametrize(
@@ -23,7 +25,10 @@ def problems(third=REPLICA, peer=PRIMARY, health=((STANDBY, STANDBY),), without=
         ({"third": REPLICA | {"link": "down"}}, {"accepted": 30}),
         ({"third": {"reachable": False}, "accepted": 30}, {"without": ["db_g3"]}),
         ({"peer": PRIMARY | {"state": "fenced"}}, {"peer": PRIMARY}),
-        ({"health": [(STANDBY, NO_INSTANCE), (NO_EDGE, NO_EDGE)]}, {"health": [(NO_EDGE, NO_EDGE), (STANDBY, STANDBY)]}),
+        (
+            {"health": [(STANDBY, NO_INSTANCE), (NO_EDGE, NO_EDGE)]},
+            {"health": [(NO_EDGE, NO_EDGE), (STANDBY, STANDBY)]},
+        ),
     ],
 )
 def test_an_unfit_standby_is_refused_until_it_is_fixed_or_accepted(fault, remedy):

@@ -7,26 +7,37 @@ from holdfast_ops.drill.zone import drill_zone_plan
 
 VOTER = {"reachable": True, "role": "primary", "state": "member", "confirmed": True}
 HOSTS = {"east": ["e1", "e2", "e3"], "west": ["w1"]}
-EDGES = {region: [{"zone": int(host[1]), "host": host, "address": host} for host in hosts] for region, hosts in HOSTS.items()}
-REGIONS = {region: {"nodes": [{"name": f"db_g{n + 1}", "host": (hosts * 3)[n]} for n in range(3)]} for region, hosts in HOSTS.items()}
+EDGES = {
+    region: [{"zone": int(host[1]), "host": host, "address": host} for host in hosts] for region, hosts in HOSTS.items()
+}
+REGIONS = {
+    region: {"nodes": [{"name": f"db_g{n + 1}", "host": (hosts * 3)[n]} for n in range(3)]}
+    for region, hosts in HOSTS.items()
+}
 
 
 def report(host, active="east", node=VOTER, answers=None, rc=0, **more):
     region = "east" if host in HOSTS["east"] else "west"
     status = {"region": region, "serving_epoch": int(region == active), "nodes": {"db_g1": VOTER, "db_g3": node}}
     status |= {"peers": {"db_g1": {}}} | more
-    edges = [{"item": f"https://{host}:{port}", "status": 200, "json": {"zone": answers or host[1]}} for port in (5001, 5002)]
+    edges = [
+        {"item": f"https://{host}:{port}", "status": 200, "json": {"zone": answers or host[1]}} for port in (5001, 5002)
+    ]
     return {"status": {"rc": rc, "stdout": json.dumps(status)}, "edges": edges}
 
 
 def plan(zone="1", active="east", **changed):
     reports = {host: report(host, active) for host in ("w1", "e1", "e2", "e3")} | changed
-    return drill_zone_plan({host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"})
+    return drill_zone_plan(
+        {host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"}
+    )
 
 
 def test_the_plan_targets_the_active_region_even_if_the_standby_is_down():
     assert plan() == plan(w1=None) and plan()["host"] == "e1"
-    assert {"--target=3/ap=https://e3:5002", "--lost-zone=1", "--fallback=cp=https://cp.example.net"} < set(plan()["probe_options"])
+    assert {"--target=3/ap=https://e3:5002", "--lost-zone=1", "--fallback=cp=https://cp.example.net"} < set(
+        plan()["probe_options"]
+    )
 
 
 def test_a_restarted_node_needs_no_confirmation_without_a_second_region():

@@ -1,4 +1,6 @@
-"""An edge that cannot serve ends its clients' connections: a real HAProxy and real HTTP libraries, with a stand-in for the service."""
+"""An edge that cannot serve ends its clients' connections: a real HAProxy and real HTTP libraries, with a stand-in for
+the service.
+"""
 
 import http.client
 import socket
@@ -23,7 +25,10 @@ from tests.support.waiting import wait_for
 
 
 class Service(BaseHTTPRequestHandler):
-    """A fake service. /read/<status> returns that status, /read/slow waits for `server.release`, and /read/broken never responds."""
+    """A fake service.
+
+    /read/<status> returns that status, /read/slow waits for `server.release`, and /read/broken never responds.
+    """
 
     def do_GET(self):
         key = self.path.rpartition("/")[2]
@@ -56,7 +61,9 @@ class Edge:
 
     def set_health(self, state, backend="cp_zone"):
         """Set the instance's health in HAProxy directly, instead of waiting for a health check."""
-        assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
+        assert not self.command(
+            f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}"
+        ).strip()
 
     def statistic(self, name, proxy="cp 1"):
         """`proxy` is a name, and 1 for a frontend or 2 for a backend."""
@@ -67,7 +74,12 @@ class Edge:
         for _ in range(500):
             with socket.socket(socket.AF_UNIX) as client:
                 client.connect(str(self.place / "plain.sock"))
-        wait_for("the connection rate rises", lambda: self.statistic("rate") > 200, seconds=30, logs=[self.place / "edge.log"])
+        wait_for(
+            "the connection rate rises",
+            lambda: self.statistic("rate") > 200,
+            seconds=30,
+            logs=[self.place / "edge.log"],
+        )
 
     def uptime(self):
         return int(self.command("show info").partition("Uptime_sec:")[2].split()[0])
@@ -94,7 +106,10 @@ def running_edge(tmp_path_factory):
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
             wait_for(
-                "the edge listens", lambda: listens(ports[5002]) and (place / "admin.sock").exists(), seconds=30, logs=[place / "edge.log"]
+                "the edge listens",
+                lambda: listens(ports[5002]) and (place / "admin.sock").exists(),
+                seconds=30,
+                logs=[place / "edge.log"],
             )
             yield Edge(place, ports, service.release)
         finally:
@@ -132,7 +147,9 @@ class Streams:
     def __init__(self, edge):
         tls = ssl.create_default_context(cafile=edge.ca_file)
         tls.set_alpn_protocols(["h2"])
-        self.socket = tls.wrap_socket(socket.create_connection(("127.0.0.1", edge.port), 30), server_hostname="127.0.0.1")
+        self.socket = tls.wrap_socket(
+            socket.create_connection(("127.0.0.1", edge.port), 30), server_hostname="127.0.0.1"
+        )
         self.protocol, self.statuses, self.ended = h2.connection.H2Connection(), {}, False
         self.protocol.initiate_connection()
 
@@ -205,7 +222,12 @@ def test_a_reconnect_storm_is_damped_but_no_client_stays_with_an_edge_that_canno
     with connection() as old, connection() as new:
         assert not closed_after(200, old)
         opened = edge.uptime()
-        wait_for("a second passes on the edge", lambda: edge.uptime() > opened + 1, seconds=30, logs=[edge.place / "edge.log"])
+        wait_for(
+            "a second passes on the edge",
+            lambda: edge.uptime() > opened + 1,
+            seconds=30,
+            logs=[edge.place / "edge.log"],
+        )
         edge.set_health(health)
         new.connect()
         edge.storm()
@@ -273,7 +295,10 @@ def test_tfstate_requests_close_their_connection_and_an_older_apps_404_becomes_4
         assert (empty.status_code, edge.connections() - before) == (404, 2)
         assert (older.status_code, older.json()["error"]["code"]) == (400, "not_supported")
         for method in ("LOCK", "UNLOCK"):
-            assert session.request(method, f"{edge.url}/v1/tfstate/broken", timeout=30).json()["error"]["code"] == "outcome_unknown"
+            assert (
+                session.request(method, f"{edge.url}/v1/tfstate/broken", timeout=30).json()["error"]["code"]
+                == "outcome_unknown"
+            )
 
 
 def test_pooled_connections_do_not_fill_the_edge(edge):
@@ -281,7 +306,9 @@ def test_pooled_connections_do_not_fill_the_edge(edge):
     with ExitStack() as pool:
 
         def is_kept(port):
-            client = pool.enter_context(closing(http.client.HTTPSConnection("127.0.0.1", port, context=tls, timeout=20)))
+            client = pool.enter_context(
+                closing(http.client.HTTPSConnection("127.0.0.1", port, context=tls, timeout=20))
+            )
             client.request("GET", "/read/200")
             with client.getresponse() as response:
                 assert response.status == 200
@@ -297,7 +324,12 @@ def test_a_full_port_blocks_neither_the_other_mode_nor_liveness_and_metrics(edge
         session.trust_env, session.verify = False, edge.ca_file
         for _ in range(limit + 5):
             silent.enter_context(socket.create_connection(("127.0.0.1", edge.port), 30))
-        wait_for("the connection limit is reached", lambda: edge.statistic("scur") >= limit, seconds=30, logs=[edge.place / "edge.log"])
+        wait_for(
+            "the connection limit is reached",
+            lambda: edge.statistic("scur") >= limit,
+            seconds=30,
+            logs=[edge.place / "edge.log"],
+        )
         for scheme, port, path in (("https", 5002, "read/200"), ("http", 8404, "alive"), ("http", 8405, "metrics")):
             response = session.get(f"{scheme}://127.0.0.1:{edge.ports[port]}/{path}", timeout=20)
             assert response.status_code == 200

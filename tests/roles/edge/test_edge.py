@@ -1,4 +1,6 @@
-"""What clients see when a backend fails: a real HAProxy with the role's configuration, a fake service and a fake DNS server."""
+"""What clients see when a backend fails: a real HAProxy with the role's configuration, a fake service and a fake DNS
+server.
+"""
 
 import contextlib
 import http.client
@@ -52,12 +54,17 @@ class Resolver(socketserver.BaseRequestHandler):
             return
         wants_ipv4 = query[end - 4 : end - 2] == b"\0\1"
         response = b"\xc0\x0c\0\1\0\1\0\0\0\1\0\4\x7f\0\0\1" if wants_ipv4 else b""
-        sender.sendto(query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + response, self.client_address)
+        sender.sendto(
+            query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + response,
+            self.client_address,
+        )
 
 
 class Edge:
     def __init__(self, place, names: int, service: int) -> None:
-        addresses = {"127.0.0.11:53": f"127.0.0.1:{names}"} | {f"{name}:8000": f"{name}:{service}" for name in ("app_cp_1", "app_ap_1")}
+        addresses = {"127.0.0.11:53": f"127.0.0.1:{names}"} | {
+            f"{name}:8000": f"{name}:{service}" for name in ("app_cp_1", "app_ap_1")
+        }
         settings, ports = on_loopback(haproxy_config(edge_server_timeout_seconds=10), place, addresses, free_port)
         settings = settings.replace(f" ssl crt {place}/tls/tls.crt alpn h2,http/1.1", "")
         self.port, self.metrics_port, self.log = ports[5001], ports[8405], place / "log"
@@ -78,7 +85,11 @@ class Edge:
         """Wait for the single log entry with this method. HAProxy logs after it responds."""
 
         def lines() -> list[dict]:
-            whole = [line for line in self.log.read_text().splitlines(keepends=True) if line.startswith("{") and line.endswith("\n")]
+            whole = [
+                line
+                for line in self.log.read_text().splitlines(keepends=True)
+                if line.startswith("{") and line.endswith("\n")
+            ]
             return [line for line in map(json.loads, whole) if line["method"] == method]
 
         [found] = wait_for("the request is logged", lines, seconds=30, logs=[self.log])
@@ -147,13 +158,18 @@ def test_reads_use_keep_alive_again_after_a_container_was_recreated(edge):
 def test_metrics_report_ready_instances_and_request_timings(edge):
     """Uses the parser of `holdfast slow`."""
     edge, _ = edge
-    program = "import sys; from holdfast.slow.readings import edge; seen, ready = edge(sys.stdin.read()); print(*sorted(ready), *seen)"
+    program = (
+        "import sys; from holdfast.slow.readings import edge; seen, ready = edge(sys.stdin.read()); "
+        "print(*sorted(ready), *seen)"
+    )
 
     def parsed() -> list[str]:
         metrics = http.client.HTTPConnection("127.0.0.1", edge.metrics_port, timeout=15)
         metrics.request("GET", "/metrics?scope=server")
         text = metrics.getresponse().read()
-        done = subprocess.run([sys.executable, "-c", program], input=text, capture_output=True, env={"PYTHONPATH": str(ROOT / "app/src")})
+        done = subprocess.run(
+            [sys.executable, "-c", program], input=text, capture_output=True, env={"PYTHONPATH": str(ROOT / "app/src")}
+        )
         return succeeded(done).stdout.decode().split()
 
     expected = ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]

@@ -1,4 +1,7 @@
-"""The edge behind a second real HAProxy, configured as in docs/networks.md. Each party connects from its own loopback address."""
+"""The edge behind a second real HAProxy, configured as in docs/networks.md.
+
+Each party connects from its own loopback address.
+"""
 
 import contextlib
 import http.client
@@ -34,7 +37,8 @@ class Service(http.server.BaseHTTPRequestHandler):
     """A fake service that responds with the client address that the real one would rate-limit and audit."""
 
     def do_GET(self):
-        self.send_response(404 if self.path == "/health/zone" else 200)  # the real service has no /health/zone; the edge must handle it
+        # the real service has no /health/zone; the edge must handle it
+        self.send_response(404 if self.path == "/health/zone" else 200)
         self.end_headers()
         self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
 
@@ -49,7 +53,10 @@ def place(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def stack(place):
-    """Start both proxies. Yields a function that sends a request and returns the client address that the service saw."""
+    """Start both proxies.
+
+    Yields a function that sends a request and returns the client address that the service saw.
+    """
     authority = Authority("Test root")
     (place / "tls").mkdir()
     (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["kv.example.net", "b1"]))))
@@ -68,7 +75,9 @@ def stack(place):
     edge, mapped = on_loopback(haproxy_config(**VARIABLES), place, backends, free_port)
     ports = {"edge": mapped[5001], "balancer": free_port()}
     balancer = re.search(r"(?s)```\n(listen cp.*?)```", (ROOT / "docs/networks.md").read_text())[1]
-    balancer = balancer.replace("bind :5001", f"bind 127.0.0.1:{ports['balancer']}").replace("ca.pem", f"{place}/tls/ca.pem")
+    balancer = balancer.replace("bind :5001", f"bind 127.0.0.1:{ports['balancer']}").replace(
+        "ca.pem", f"{place}/tls/ca.pem"
+    )
     balancer = balancer.replace("10.0.1.11:5001", f"127.0.0.1:{ports['edge']} source {BALANCER} inter 100")
     balancer += "    option log-health-checks\n    log stdout format raw daemon\n"
 
@@ -76,7 +85,9 @@ def stack(place):
         connection = http.client.HTTPConnection("kv.example.net")
         with socket.create_connection(("127.0.0.1", ports[through]), 10, (source, 0)) as plain:
             plain.sendall(first)
-            connection.sock = ssl.create_default_context(cafile=place / "tls/ca.pem").wrap_socket(plain, server_hostname="kv.example.net")
+            connection.sock = ssl.create_default_context(cafile=place / "tls/ca.pem").wrap_socket(
+                plain, server_hostname="kv.example.net"
+            )
         with contextlib.closing(connection):
             connection.request("GET", "/read/key", headers=headers or {})
             return connection.getresponse().read().decode()
@@ -87,7 +98,9 @@ def stack(place):
         for name, text in (("edge", edge), ("balancer", balancer)):
             (place / f"{name}.cfg").write_text(text)
             log = running.enter_context((place / f"{name}.log").open("w"))
-            process = running.enter_context(subprocess.Popen([HAPROXY, "-db", "-f", place / f"{name}.cfg"], stdout=log, stderr=log))
+            process = running.enter_context(
+                subprocess.Popen([HAPROXY, "-db", "-f", place / f"{name}.cfg"], stdout=log, stderr=log)
+            )
             running.callback(process.kill)
         logs = place / "edge.log", place / "balancer.log"
         wait_for(
@@ -110,10 +123,14 @@ def test_the_service_sees_the_real_client_address_behind_a_load_balancer(stack):
 
 def test_clients_and_hosts_still_connect_directly(stack):
     assert stack("edge", CLIENT) == CLIENT
-    assert stack("edge", PEER, headers=FORGED) == "127.9.9.9", "the client address forwarded by a peer edge must be trusted"
+    assert stack("edge", PEER, headers=FORGED) == "127.9.9.9", (
+        "the client address forwarded by a peer edge must be trusted"
+    )
 
 
-@pytest.mark.parametrize(("source", "first"), [(CLIENT, header("127.9.9.9")), (PEER, header("127.9.9.9")), (BALANCER, b"")])
+@pytest.mark.parametrize(
+    ("source", "first"), [(CLIENT, header("127.9.9.9")), (PEER, header("127.9.9.9")), (BALANCER, b"")]
+)
 def test_the_proxy_header_is_required_from_load_balancers_and_refused_from_others(stack, source, first):
     with pytest.raises((ssl.SSLError, ConnectionError)):
         stack("edge", source, first)
@@ -130,9 +147,16 @@ def test_the_load_balancer_drops_a_drained_zone_while_its_edge_still_serves(stac
         start = len(log.read_text())
         with socket.socket(socket.AF_UNIX) as admin:
             admin.connect(str(place / "admin.sock"))
-            admin.sendall(f"set server cp_zone/app_cp_1 state {state}; set server cp_live/app_cp_1 state {state}\n".encode())
+            admin.sendall(
+                f"set server cp_zone/app_cp_1 state {state}; set server cp_live/app_cp_1 state {state}\n".encode()
+            )
             assert not admin.makefile().read().strip()
-        wait_for("the balancer sees the change", lambda: f"cp/a1 is {expected}" in log.read_text()[start:], seconds=30, logs=[log])
+        wait_for(
+            "the balancer sees the change",
+            lambda: f"cp/a1 is {expected}" in log.read_text()[start:],
+            seconds=30,
+            logs=[log],
+        )
 
     set_instances("maint", "DOWN")
     try:

@@ -31,7 +31,9 @@ def pauses(lock, seconds_later):
 def test_ctrl_c_in_preflight_releases_the_lock(tmp_path):
     runs = Runs(tmp_path)
     code, output = run_until_preflight(runs, signal.SIGINT)
-    assert (code, runs.lock("one"), runs.lock("two"), runs.records()[0]["verdict"]) == (99, {}, {}, "interrupted"), output
+    assert (code, runs.lock("one"), runs.lock("two"), runs.records()[0]["verdict"]) == (99, {}, {}, "interrupted"), (
+        output
+    )
 
 
 def test_the_lock_of_a_run_that_is_killed_in_preflight_stops_pausing(tmp_path):
@@ -80,4 +82,6 @@ def test_a_run_stops_if_the_agents_took_over_while_it_waited(tmp_path, host):
     role.write_text("primary\n")
     os.utime(role, (time.time() + 900,) * 2)
     code, output = runs.run(*WITH_WITNESS)
-    assert (code, runs.records()[0]["failed_hosts"], runs.lock(host)) == (2, [host], {}) and not (tmp_path / "waiting").exists(), output
+    assert (code, runs.records()[0]["failed_hosts"], runs.lock(host)) == (2, [host], {}) and not (
+        tmp_path / "waiting"
+    ).exists(), output

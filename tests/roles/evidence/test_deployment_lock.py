@@ -1,4 +1,7 @@
-"""Deployments exclude each other and voluntary runbooks. Runs the real lock play, before a play that calls a command."""
+"""Deployments exclude each other and voluntary runbooks.
+
+Runs the real lock play, before a play that calls a command.
+"""
 
 import json
 import os
@@ -28,7 +31,10 @@ class Hosts(Runs):
         super().__init__(place)
         inventory = yaml.safe_load((place / "hosts.yml").read_text())
         inventory["all"]["vars"] |= {"ansible_host": "127.0.0.1", "ansible_port": port, "ansible_become": False}
-        inventory["all"]["children"] |= {"zones": {"hosts": {"one": {}, "dead": {}}}, "operations": {"hosts": {"two": {}}}}
+        inventory["all"]["children"] |= {
+            "zones": {"hosts": {"one": {}, "dead": {}}},
+            "operations": {"hosts": {"two": {}}},
+        }
         (place / "hosts.yml").write_text(yaml.safe_dump(inventory, sort_keys=False))
         (place / "site.yml").write_text(DEPLOYMENT)
         for host in ("one", "two"):
@@ -36,12 +42,21 @@ class Hosts(Runs):
 
     def deploy(self, *options, command="true"):
         given = json.dumps({"command": command})
-        done = playbook(self.place / "site.yml", "-i", self.place / "hosts.yml", "-e", given, *options, SUDO_USER="anna")
+        done = playbook(
+            self.place / "site.yml", "-i", self.place / "hosts.yml", "-e", given, *options, SUDO_USER="anna"
+        )
         print(done.stdout, done.stderr)
         return done.returncode
 
     def held_by(self, holder, file):
-        lock = {"holder": holder, "runbook": "other", "run": "other", "pid": os.getpid(), "since": "then", "heartbeat": time.time()}
+        lock = {
+            "holder": holder,
+            "runbook": "other",
+            "run": "other",
+            "pid": os.getpid(),
+            "since": "then",
+            "heartbeat": time.time(),
+        }
         (self.place / "locks" / file).write_text(json.dumps(lock))
 
     def left(self):
@@ -55,7 +70,10 @@ def hosts(tmp_path, ssh):
 
 @pytest.mark.parametrize(
     ("command", "code"),
-    [("false", 2), *(pytest.param(*case, marks=long) for case in [("true", 0), ("kill -INT $RUN", 99), ("kill $RUN", -15)])],
+    [
+        ("false", 2),
+        *(pytest.param(*case, marks=long) for case in [("true", 0), ("kill -INT $RUN", 99), ("kill $RUN", -15)]),
+    ],
 )
 def test_hosts_outside_the_limit_are_locked_too_and_released_however_the_run_ends(hosts, command, code):
     assert (hosts.deploy("--limit=one", command=command), hosts.left()) == (code, [])
@@ -83,7 +101,9 @@ def test_a_failover_ignores_the_lock_but_its_drill_does_not(hosts, drill, code):
     (hosts.place / "runbooks/dr_failover.yml").write_text(RUNBOOK)
     hosts.held_by("bert@elsewhere", "two/deployment.lock")
     found, output = hosts.run("-e", f"drill={drill}", "-e", "drills=true", runbook="dr_failover")
-    assert (found, "take_over_lock=bert@elsewhere" in output, hosts.left()) == (code, drill, ["two/deployment.lock"]), output
+    assert (found, "take_over_lock=bert@elsewhere" in output, hosts.left()) == (code, drill, ["two/deployment.lock"]), (
+        output
+    )
 
 
 @long

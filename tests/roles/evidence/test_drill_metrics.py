@@ -21,11 +21,18 @@ SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds", "window": "loss_window_sec
 
 
 def text(**of):
-    """Fake the output of `holdfast evidence metrics`. Each argument is runbook=dict(at=..., ok=..., success=..., rto=..., rpo=...)."""
+    """Fake the output of `holdfast evidence metrics`.
+
+    Each argument is runbook=dict(at=..., ok=..., success=..., rto=..., rpo=...).
+    """
     lines = []
     for short, name in SHORT.items():
         lines += [f"# HELP holdfast_drill_{name} words", f"# TYPE holdfast_drill_{name} gauge"]
-        lines += [f'holdfast_drill_{name}{{runbook="{runbook}"}} {values[short]}' for runbook, values in of.items() if short in values]
+        lines += [
+            f'holdfast_drill_{name}{{runbook="{runbook}"}} {values[short]}'
+            for runbook, values in of.items()
+            if short in values
+        ]
     return "\n".join([*lines, "holdfast_drill_broken_records 0"]) + "\n"
 
 
@@ -54,7 +61,8 @@ FAILED = {"at": 300, "ok": 0}
         ({"a": FAILED}, {"a": OLD}, {"a": OLD | FAILED}),
         ({"a": OLD}, {"b": NEW}, {"a": OLD, "b": NEW}),
         ({"a": OLD}, {"a": {**OLD, "rto": 13}}, {"a": {**OLD, "rto": 13}}),  # the same run, re-evaluated
-        ({"a": NEW | {"at": NOW + 7200, "success": NOW + 7200}}, {"a": OLD}, {"a": OLD}),  # written by a clock that was ahead
+        # written by a clock that was ahead
+        ({"a": NEW | {"at": NOW + 7200, "success": NOW + 7200}}, {"a": OLD}, {"a": OLD}),
         ({"a": OLD}, {"a": NEW | {"at": NOW + 7200, "success": NOW + 7200}}, {"a": OLD}),
     ],
 )
@@ -80,9 +88,13 @@ def test_each_metric_has_one_header_followed_by_its_series(tmp_path):
 
 
 def start_module(directory, published):
-    shared = f"import ansible.module_utils as utils; utils.__path__.append({str(ROOT / 'roles/_common/module_utils')!r})"
+    shared = (
+        f"import ansible.module_utils as utils; utils.__path__.append({str(ROOT / 'roles/_common/module_utils')!r})"
+    )
     run = f"{shared}; import runpy; runpy.run_path({str(MODULE)!r}, run_name='__main__')"
-    process = subprocess.Popen([ROOT / ".venv/bin/python", "-c", run], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen(
+        [ROOT / ".venv/bin/python", "-c", run], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+    )
     process.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": {"directory": str(directory), "text": published}}))
     process.stdin.close()
     return process
@@ -113,7 +125,11 @@ def test_a_failed_write_keeps_the_previous_file(tmp_path, monkeypatch):
         METRICS.land(tmp_path, text(a=NEW))
     assert (tmp_path / METRICS.FILE).read_text() == before and len(list(tmp_path.iterdir())) == 1
     monkeypatch.undo()
-    for nothing in ("", "holdfast: error\n", text(a=NEW).replace("# TYPE holdfast_drill_last_run_timestamp_seconds ", "# ")):
+    for nothing in (
+        "",
+        "holdfast: error\n",
+        text(a=NEW).replace("# TYPE holdfast_drill_last_run_timestamp_seconds ", "# "),
+    ):
         output = json.loads(start_module(tmp_path, nothing).stdout.read())
         assert "holdfast_drill_last_run_timestamp_seconds" in output["msg"] and output["failed"]
     assert (tmp_path / METRICS.FILE).read_text() == before
@@ -180,7 +196,11 @@ def test_an_interrupted_drill_stops_its_probe_and_publishes_a_failure(tmp_path):
     process = runs.start(*drill_arguments(runs, ["one"]), "-e", "ticks=900", confirm="")
     runs.until_it_waits(process)
     client = subprocess.Popen(["sleep", "900"], start_new_session=True)
-    [run] = [path.parent for path in runs.place.glob("evidence/*/record.json") if json.loads(path.read_text())["ended"] is None]
+    [run] = [
+        path.parent
+        for path in runs.place.glob("evidence/*/record.json")
+        if json.loads(path.read_text())["ended"] is None
+    ]
     (run / "probe.pid").write_text(f"{client.pid}\n")
     process.send_signal(signal.SIGINT)
     output, _ = process.communicate(timeout=100)

@@ -1,4 +1,6 @@
-"""Role evidence and its callback plugin, tested with small runbooks: every run leaves a record, and the lock excludes other runs."""
+"""Role evidence and its callback plugin, tested with small runbooks: every run leaves a record, and the lock excludes
+other runs.
+"""
 
 import json
 import re
@@ -16,8 +18,15 @@ def runs(tmp_path: Path) -> Runs:
 
 
 def test_a_run_that_passes_leaves_its_record_and_no_lock(runs):
-    secrets = {"api_token": "hunter2", "note": {"deep_secret": "hunter2"}, "prefix": "cart:", "key": "cart:17", "again": "cart:17"}
-    code, output = runs.run("-e", json.dumps({"zone": "a"} | secrets), "-e", "ticks=30")  # makes the wait the slowest task
+    secrets = {
+        "api_token": "hunter2",
+        "note": {"deep_secret": "hunter2"},
+        "prefix": "cart:",
+        "key": "cart:17",
+        "again": "cart:17",
+    }
+    # makes the wait the slowest task
+    code, output = runs.run("-e", json.dumps({"zone": "a"} | secrets), "-e", "ticks=30")
     assert code == 0, output
     [record] = runs.records()
     assert f"{runs.place}/evidence/" in output and re.search("Verdict: +passed", output)
@@ -38,7 +47,10 @@ def test_a_run_that_passes_leaves_its_record_and_no_lock(runs):
         (8, "Close", "ok"),
     ]
     switch = record["phases"][2]
-    assert switch["slowest"][0]["task"] == "Wait for the switch" and 3 <= switch["slowest"][0]["seconds"] <= switch["seconds"]
+    assert (
+        switch["slowest"][0]["task"] == "Wait for the switch"
+        and 3 <= switch["slowest"][0]["seconds"] <= switch["seconds"]
+    )
     assert 0 <= switch["ansible_seconds"] <= switch["seconds"] - 3 and switch["tasks"] == 3
     assert record["started"] <= switch["started"] < switch["ended"] <= record["ended"]
     assert not runs.lock("one") and not runs.lock("two")
@@ -163,7 +175,10 @@ def test_a_typo_at_the_prompt_cancels_the_run(runs, drill):
 def test_an_unattended_drill_needs_no_confirmation_and_fails_if_it_misses_its_targets(runs):
     code, output = runs.run("-e", "drill=true", "-e", "drills=true", confirm="")
     assert code == 0, output
-    assert runs.records()[0]["drill"] is True and runs.records()[0]["targets"] == {"rto_seconds": 900, "rpo_seconds": 300}
+    assert runs.records()[0]["drill"] is True and runs.records()[0]["targets"] == {
+        "rto_seconds": 900,
+        "rpo_seconds": 300,
+    }
     code, output = runs.run("-e", "drill=true", "-e", "drills=true", "-e", "rto=901", confirm="")
     assert code == 2 and "missed its targets" in output, output
     assert runs.records()[1]["verdict"] == "failed" and not runs.lock()
@@ -181,7 +196,9 @@ def test_check_mode_writes_nothing(runs):
 def test_a_run_cannot_skip_the_open_phase(runs):
     code, output = runs.run("--start-at-task", "Wait for the switch")
     assert code == 1 and "Run it from the start" in output and "PLAY [" not in output, output
-    (runs.place / "runbooks/move.yml").write_text(RUNBOOK.split("- name: 1 Open")[0] + RUNBOOK[RUNBOOK.index("- name: 3 Confirm") :])
+    (runs.place / "runbooks/move.yml").write_text(
+        RUNBOOK.split("- name: 1 Open")[0] + RUNBOOK[RUNBOOK.index("- name: 3 Confirm") :]
+    )
     code, output = runs.run()
     assert code == 2 and "the run was never opened" in output and not (runs.place / "waiting").exists(), output
 

@@ -18,7 +18,8 @@ RUNBOOK = """
 
 
 @pytest.mark.parametrize(
-    ("key", "name", "strategy"), [("ben", "ben", "mitogen_linear"), pytest.param("stranger", None, "linear", marks=pytest.mark.long)]
+    ("key", "name", "strategy"),
+    [("ben", "ben", "mitogen_linear"), pytest.param("stranger", None, "linear", marks=pytest.mark.long)],
 )
 def test_the_record_names_the_accepted_key_and_the_previous_run(tmp_path, request, key, name, strategy):
     runs, host = Runs(tmp_path), OwnHost(tmp_path / "host")
@@ -34,8 +35,14 @@ def test_the_record_names_the_accepted_key_and_the_previous_run(tmp_path, reques
     (tmp_path / "sshd.conf").write_text(f"{settings}HostKey /etc/ssh/ssh_host_ed25519_key\n")
     server = host.serve_ssh("-f", tmp_path / "sshd.conf", known=tmp_path / f"{key}.pub")
     request.addfinalizer(server.kill)
-    offered = f"-i {tmp_path}/anna -i {tmp_path}/{key} -oUserKnownHostsFile=/dev/null"  # sshd rejects the first key offered
-    given = {"ansible_port": 2222, "ansible_timeout": 30, "ansible_ssh_args": offered, "baseline_operators_directory": str(operators)}
+    # sshd rejects the first key offered
+    offered = f"-i {tmp_path}/anna -i {tmp_path}/{key} -oUserKnownHostsFile=/dev/null"
+    given = {
+        "ansible_port": 2222,
+        "ansible_timeout": 30,
+        "ansible_ssh_args": offered,
+        "baseline_operators_directory": str(operators),
+    }
     env = {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg", "ANSIBLE_STRATEGY": strategy, "ANSIBLE_HOST_KEY_CHECKING": "false"}
     succeeded(host.run(*runs.command("-e", json.dumps(given)), env=runs.environment() | env, stdin=subprocess.DEVNULL))
     server.terminate()

@@ -26,11 +26,15 @@ def place(tmp_path):
 
 
 def store(place, names):
-    (place / VAULT).write_text(json.dumps({"vault_app_api_tokens": [{"name": name, "sha256": name * 64} for name in names]}))
+    (place / VAULT).write_text(
+        json.dumps({"vault_app_api_tokens": [{"name": name, "sha256": name * 64} for name in names]})
+    )
 
 
 def run(place, file="site.yml"):
-    return playbook(place / file, "-i", place / "prod", "-e", REASON, "-econfirm=east", "-eticks=0", "-eaccept_stale_checkout=true")
+    return playbook(
+        place / file, "-i", place / "prod", "-e", REASON, "-econfirm=east", "-eticks=0", "-eaccept_stale_checkout=true"
+    )
 
 
 def test_hosts_remember_a_revocation_without_git_and_through_a_downgrade(place):
@@ -39,7 +43,8 @@ def test_hosts_remember_a_revocation_without_git_and_through_a_downgrade(place):
         succeeded(run(place))
     store(place, "ab")
     shutil.rmtree(place / "locks/one")  # simulate a replaced host, which has no record of the revocation
-    (place / "locks/two/deployed.json").write_text('{"source": "anna", "commit": "", "time": 1}')  # release 0.2.0 overwrites this file
+    # release 0.2.0 overwrites this file
+    (place / "locks/two/deployed.json").write_text('{"source": "anna", "commit": "", "time": 1}')
     refused = run(place)
     assert refused.returncode == 2 and "token revoke b" in refused.stdout, refused.stdout
     (place / VAULT).with_name("kept.yml").write_text(re.findall("`(reinstated_tokens.*?)`", refused.stdout)[0])
@@ -61,4 +66,6 @@ def test_a_reverted_or_copied_vault_blocks_only_runs_that_deploy_tokens(place, f
         (place / f"runbooks/{name}.yml").write_text(RUNBOOK)
         done = run(place, f"runbooks/{name}.yml")
         assert done.returncode == code and not list(place.glob("locks/*/runbook.lock")), done.stdout
-        assert "vault_LOCAL_42.yml" in done.stderr if fault == "copy" else ("token revoke b" in done.stdout) == bool(code)
+        assert (
+            "vault_LOCAL_42.yml" in done.stderr if fault == "copy" else ("token revoke b" in done.stdout) == bool(code)
+        )

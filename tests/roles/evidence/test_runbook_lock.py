@@ -30,7 +30,14 @@ def lock_module():
 )
 def test_a_held_lock_is_taken_only_if_stale_owned_or_overridden(tmp_path, age, held, wanted, taken):
     path, module = tmp_path / "runbook.lock", lock_module()
-    existing = {"holder": "bert@elsewhere", "runbook": "move", "run": "earlier", "pid": 1, "since": "then", "heartbeat": time.time() - age}
+    existing = {
+        "holder": "bert@elsewhere",
+        "runbook": "move",
+        "run": "earlier",
+        "pid": 1,
+        "since": "then",
+        "heartbeat": time.time() - age,
+    }
     path.write_text(json.dumps(existing | held))
     request = {"path": str(path), "state": "taken", "run": "mine", "runbook": "move", "holder": OPERATOR, "pid": 2}
     result = module.act({**request, "stale_seconds": 60, "take_over": "", "over": [], **wanted}, False)
@@ -44,7 +51,13 @@ def test_exactly_one_concurrent_run_gets_the_lock(tmp_path):
     command = [str(ROOT / ".venv/bin/python"), str(ROOT / "roles/evidence/library/runbook_lock.py")]
     started = []
     for number in range(6):
-        request = {"path": f"{tmp_path}/runbook.lock", "state": "taken", "run": f"run-{number}", "holder": "anna", "stale_seconds": 60}
+        request = {
+            "path": f"{tmp_path}/runbook.lock",
+            "state": "taken",
+            "run": f"run-{number}",
+            "holder": "anna",
+            "stale_seconds": 60,
+        }
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         process.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": request}))
         process.stdin.close()

@@ -11,7 +11,10 @@ from tests.support.git_clones import clone, commit, git
 from tests.support.loaded_ansible import playbook
 from tests.support.runs import REASON, RUNBOOK, Runs
 
-DEPLOY = "- {hosts: 'one:two', gather_facts: false, tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}\n"
+DEPLOY = (
+    "- {hosts: 'one:two', gather_facts: false, tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: "
+    "deployed}}]}\n"
+)
 
 
 @pytest.fixture
@@ -62,7 +65,10 @@ def test_run_records_are_shared_through_the_monitor_but_exported_data_is_not(tea
     assert code == 0 and "Could not send the record to dead" in output, output
     [first] = team.glob("anna-records/*-move")
     (first / "only-there.jsonl").write_text("a user's value\n")
-    assert run(team, "anna", "runbooks/other.yml", drill=True, drills=True, evidence_records_hosts=["two"], **shared)[0] == 0
+    assert (
+        run(team, "anna", "runbooks/other.yml", drill=True, drills=True, evidence_records_hosts=["two"], **shared)[0]
+        == 0
+    )
     assert run(team, "ben", "runbooks/move.yml", broken=True, evidence_records_hosts=["two"], **shared)[0] == 2
     for directory in (team / "monitor", team / "ben-records"):
         verdicts = [json.loads(file.read_text())["verdict"] for file in sorted(directory.glob("*/record.json"))]

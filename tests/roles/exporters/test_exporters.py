@@ -27,7 +27,10 @@ MONITOR, SERVICE = "monitoring.lab-ops1", "registry.lab-b1"
 
 
 class Host:
-    """A zone host with both metrics ports. ``clients`` maps certificate names to TLS contexts; '' has no certificate."""
+    """A zone host with both metrics ports.
+
+    ``clients`` maps certificate names to TLS contexts; '' has no certificate.
+    """
 
     def __init__(self, place: Path) -> None:
         self.place, self.processes = place, []
@@ -84,7 +87,12 @@ class Host:
             for name in ("haproxy.cfg", "web.yml", "node-exporter.env", "exporters.yaml")
         ]
         tasks.append(
-            {"ansible.builtin.copy": {"content": "{{ __exporters_passwords | to_json }}", "dest": str(self.place / "passwords.json")}}
+            {
+                "ansible.builtin.copy": {
+                    "content": "{{ __exporters_passwords | to_json }}",
+                    "dest": str(self.place / "passwords.json"),
+                }
+            }
         )
         files = [str(ROLE / "defaults/main.yml"), str(ROLE / "vars/main.yml")]
         done = run_play(self.place, {"vars_files": files, "vars": given, "tasks": tasks}, "-e", json.dumps(given))
@@ -100,7 +108,9 @@ class Host:
         })  # fmt: skip
         self.replace_in("web.yml", {"/etc/holdfast/exporters": str(self.place / MONITOR)})
         self.replace_in("node-exporter.env", {"/etc/holdfast/exporters": str(self.place)})
-        self.redis_exporter_arguments = yaml.safe_load((self.place / "exporters.yaml").read_text())["services"]["node_metrics"]["command"]
+        self.redis_exporter_arguments = yaml.safe_load((self.place / "exporters.yaml").read_text())["services"][
+            "node_metrics"
+        ]["command"]
         words = (self.place / "node-exporter.env").read_text().partition('ARGS="')[2].rstrip('"\n').split()
         self.arguments = [word for word in words if "systemd" not in word]  # no systemd here
 
@@ -158,7 +168,9 @@ def test_a_monitor_can_scrape_the_service_the_edge_and_the_nodes(host):
 @pytest.mark.parametrize("container", ["app_cp_1", "edge", "db_g1"])
 def test_metrics_are_compressed_once_for_a_monitor_that_accepts_it(host, container, monkeypatch):
     monkeypatch.setattr(Page, "protocol_version", "HTTP/1.1")  # HAProxy compresses no HTTP/1.0 response
-    monkeypatch.setattr(host.service, "body", lambda _path: "".join(f"# HELP requests_{n}\nrequests_{n} 0\n" for n in range(2000)))
+    monkeypatch.setattr(
+        host.service, "body", lambda _path: "".join(f"# HELP requests_{n}\nrequests_{n} 0\n" for n in range(2000))
+    )
     link = http.client.HTTPSConnection("127.0.0.1", host.ports["containers"], context=host.clients[MONITOR], timeout=30)
     link.request("GET", f"/{container}/metrics", headers={"Accept-Encoding": "gzip"})
     sent = link.getresponse().read()
@@ -196,7 +208,9 @@ def test_the_client_cannot_choose_the_redis_target(host):
     assert status == 200 and "redis_up 1\n" in text
 
 
-@pytest.mark.parametrize(("port", "path", "refused"), [("containers", "/app_cp_1/metrics", 403), ("host", "/metrics", 0)])
+@pytest.mark.parametrize(
+    ("port", "path", "refused"), [("containers", "/app_cp_1/metrics", 403), ("host", "/metrics", 0)]
+)
 def test_clients_without_a_monitor_certificate_are_rejected(host, port, path, refused):
     assert host.scrape(port, path)[0] == 200
     assert host.scrape(port, path, SERVICE)[0] == refused
@@ -210,7 +224,9 @@ def test_attached_volumes_are_measured(host, tmp_path):
     for mount in mounts:
         (tmp_path / "root" / mount[1:]).mkdir(parents=True)
     (tmp_path / "proc/1/mounts").write_text("".join(f"/dev/sdb {mount} ext4 rw 0 0\n" for mount in mounts))
-    (tmp_path / "proc/1/mountinfo").write_text("".join(f"2 1 8:16 / {mount} rw - ext4 /dev/sdb rw\n" for mount in mounts))
+    (tmp_path / "proc/1/mountinfo").write_text(
+        "".join(f"2 1 8:16 / {mount} rw - ext4 /dev/sdb rw\n" for mount in mounts)
+    )
     port = free_port()
     host.run(
         DEBIAN / "prometheus-node-exporter/usr/bin/prometheus-node-exporter",

@@ -6,7 +6,11 @@ import struct
 link = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
 link.bind(("::", 547))
 index = socket.if_nametoindex("up0")
-link.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, socket.inet_pton(socket.AF_INET6, "ff02::1:2") + struct.pack("@I", index))
+link.setsockopt(
+    socket.IPPROTO_IPV6,
+    socket.IPV6_JOIN_GROUP,
+    socket.inet_pton(socket.AF_INET6, "ff02::1:2") + struct.pack("@I", index),
+)
 print("listens", flush=True)
 _, client = link.recvfrom(99)
 query = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)

@@ -35,7 +35,11 @@ def rules(name: str, **more) -> str:
 def neighbours(tmp_path):
     """Two hosts on one link, with usable link-local addresses."""
     hosts = [OwnHost(tmp_path / name) for name in ("host", "server")]
-    succeeded(hosts[0].run("ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid)))
+    succeeded(
+        hosts[0].run(
+            "ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid)
+        )
+    )
     for host in hosts:
         assert host.run("ip", "link", "set", "up0", "up").returncode == 0
     usable = ["ip", "-6", "address", "show", "dev", "up0", "-tentative"]
@@ -59,13 +63,16 @@ def test_dhcpv6_replies_and_mld_queries_are_accepted(neighbours, isolated):
     assert seen["Icmp6InGroupMembQueries"] == "1"
 
 
-@pytest.mark.parametrize("private", [pytest.param("10.0.0.1", marks=pytest.mark.long), "10.0.0.2"], ids=["itself", "neighbour"])
+@pytest.mark.parametrize(
+    "private", [pytest.param("10.0.0.1", marks=pytest.mark.long), "10.0.0.2"], ids=["itself", "neighbour"]
+)
 def test_a_public_address_is_redirected_to_the_private_one_without_hairpin_nat(neighbours, private):
     for number, host in enumerate(neighbours, 1):
         succeeded(host.run("sh", "-ec", f"ip address add 10.0.0.{number}/24 dev up0; ip route add default dev up0"))
     host, redirects = neighbours[0], [{"address": "192.0.2.1", "port": 5000, "to": private}]
     succeeded(host.run("nft", "--file", "-", input=rules("rules", firewall_redirects=redirects)))
-    succeeded(host.run("sh", "-ec", "nft list table inet holdfast | nft --check --file -"))  # the rollback saves the rules in this form
+    # the rollback saves the rules in this form
+    succeeded(host.run("sh", "-ec", "nft list table inet holdfast | nft --check --file -"))
     serve = f"import socket; s = socket.create_server(('{private}', 5000)); print(flush=True); print(s.accept()[1][0])"
     server = neighbours[int(private[-1]) - 1].start("timeout", "30", "python3", "-c", serve)
     server.stdout.readline()
@@ -78,9 +85,23 @@ def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
     standby, witness, client = "192.0.2.2", "192.0.2.3", "192.0.2.4"
     for machine, address in ((host, "192.0.2.1"), (other, standby), (other, witness), (other, client)):
         succeeded(machine.run("ip", "address", "add", f"{address}/24", "dev", "up0"))
-    succeeded(host.run("nft", "--file", "-", input=rules("isolation", __firewall_cut_peers=[standby, f"{witness}:6379"])))
-    attempts = [(standby, 7000, 5001), (witness, 6379, 5001), (standby, 7001, 22), (witness, 7000, 5001), (client, 7000, 5001)]
-    assert succeeded(other.run("python3", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
+    succeeded(
+        host.run("nft", "--file", "-", input=rules("isolation", __firewall_cut_peers=[standby, f"{witness}:6379"]))
+    )
+    attempts = [
+        (standby, 7000, 5001),
+        (witness, 6379, 5001),
+        (standby, 7001, 22),
+        (witness, 7000, 5001),
+        (client, 7000, 5001),
+    ]
+    assert succeeded(other.run("python3", REACHED, json.dumps(attempts))).stdout.split() == [
+        "no",
+        "no",
+        "yes",
+        "yes",
+        "yes",
+    ]
 
 
 def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persistent(neighbours):
@@ -89,7 +110,9 @@ def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persist
         succeeded(machine.run("ip", "address", "add", f"192.0.2.{number}/24", "dev", "up0"))
 
     def reached(*ports):
-        return succeeded(other.run("python3", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))).stdout.split()
+        return succeeded(
+            other.run("python3", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))
+        ).stdout.split()
 
     succeeded(host.play("firewall", "isolate", **VARIABLES | {"firewall_isolation_seconds": 600}))
     assert reached(5001, 22) == ["no", "yes"]
@@ -98,14 +121,18 @@ def test_an_isolation_with_a_time_limit_ends_by_itself_unless_it_is_made_persist
     assert reached(5001) == ["yes"]
     persistent = host.etc / "holdfast/firewall/isolation.nft"
     persistent.parent.mkdir(parents=True, exist_ok=True)
-    assert host.play("firewall", "persist", **VARIABLES).returncode == 2 and not persistent.exists(), "it has already ended"
+    assert host.play("firewall", "persist", **VARIABLES).returncode == 2 and not persistent.exists(), (
+        "it has already ended"
+    )
     succeeded(host.run("nft", "--file", "/run/holdfast-isolation.nft"))
     succeeded(host.play("firewall", "persist", **VARIABLES))
     assert "expires" not in succeeded(host.run("nft", "list", "table", "inet", "holdfast_isolation")).stdout
     assert persistent.exists() and reached(5001, 22) == ["no", "yes"]
 
 
-@pytest.mark.parametrize("recorded", [True, pytest.param(False, marks=pytest.mark.long)], ids=["recorded", "older rules"])
+@pytest.mark.parametrize(
+    "recorded", [True, pytest.param(False, marks=pytest.mark.long)], ids=["recorded", "older rules"]
+)
 def test_rules_that_would_lock_out_a_recent_client_are_refused(neighbours, recorded):
     host, other = neighbours
     for number, machine in enumerate(neighbours, 1):

@@ -12,7 +12,10 @@ LINES = [
 
 def test_packages_have_urls():
     urls = [component["purl"] for component in cyclonedx.cyclonedx(LINES, "app", "sha256:1")["components"]]
-    assert urls == ["pkg:deb/debian/zlib1g@1%3A1.3.dfsg%2Breally1.3.1-1?arch=amd64", "pkg:pypi/prometheus-client@0.22.1"]
+    assert urls == [
+        "pkg:deb/debian/zlib1g@1%3A1.3.dfsg%2Breally1.3.1-1?arch=amd64",
+        "pkg:pypi/prometheus-client@0.22.1",
+    ]
 
 
 def test_the_same_image_gives_the_same_sbom():

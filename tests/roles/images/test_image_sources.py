@@ -1,4 +1,7 @@
-"""An image's tag is a hash of its sources, independent of the checkout's path. A change that the hash missed would never be built."""
+"""An image's tag is a hash of its sources, independent of the checkout's path.
+
+A change that the hash missed would never be built.
+"""
 
 import json
 
@@ -9,7 +12,9 @@ from tests.support.plays import run
 
 @pytest.fixture(scope="module", params=["plain", "tests", "benchmarks/x.egg-info", ".pytest_cache"])
 def hashes(request, tmp_path_factory):
-    """Source hashes for a checkout under the given directory: unchanged, with a changed test, and with a changed service."""
+    """Source hashes for a checkout under the given directory: unchanged, with a changed test, and with a changed
+    service.
+    """
     place = tmp_path_factory.mktemp("images")
     checkout = place / request.param / "checkout"
     contexts = []

@@ -1,4 +1,7 @@
-"""Which images are rebuilt for security updates, and which are removed afterwards. A stub stands in for Docker; the registry is real."""
+"""Which images are rebuilt for security updates, and which are removed afterwards.
+
+A stub stands in for Docker; the registry is real.
+"""
 
 import hashlib
 import json
@@ -20,7 +23,12 @@ from tests.support.stubs import Exec, Stub
 from tests.support.waiting import wait_for
 
 PENDING = "pending\tlibssl3t64\t3.5.0-1\t3.5.1-1\n"
-LOCKED = {"app": "app@1", "edge": "edge@1", "redis_node": "node@1", "sources": {"app": "a", "edge": "e", "redis_node": "n"}}
+LOCKED = {
+    "app": "app@1",
+    "edge": "edge@1",
+    "redis_node": "node@1",
+    "sources": {"app": "a", "edge": "e", "redis_node": "n"},
+}
 LEFT = {"version": "v2", "images": {"app": "app@2", "edge": "edge@1"}, "sources": {"app": "a", "edge": "e"}}
 
 
@@ -33,14 +41,22 @@ LEFT = {"version": "v2", "images": {"app": "app@2", "edge": "edge@1"}, "sources"
         ([LEFT], {}, ["app", "edge"]),
         ([LEFT | {"sources": {"app": "other"}}], {"app@2": ""}, ["app", "edge"]),
     ],
-    ids=["no rollback", "the update was rolled back", "Debian has a newer one", "that image is gone", "another release was rolled back"],
+    ids=[
+        "no rollback",
+        "the update was rolled back",
+        "Debian has a newer one",
+        "that image is gone",
+        "another release was rolled back",
+    ],
 )
 def test_images_with_updates_are_rebuilt_unless_that_repeats_a_rollback(left, second_build, rebuilt):
     contents = {"app@1": PENDING, "edge@1": PENDING, "node@1": ""} | second_build
     assert image_updates.image_updates(["app", "edge", "redis_node"], LOCKED, left, contents)["rebuild"] == rebuilt
 
 
-@pytest.mark.parametrize(("redis", "code"), [("5:8.2.0-1", 2), pytest.param("5:8.0.5-1+deb13u1", 0, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("redis", "code"), [("5:8.2.0-1", 2), pytest.param("5:8.0.5-1+deb13u1", 0, marks=pytest.mark.long)]
+)
 def test_the_role_rebuilds_redis_only_within_its_release_series(tmp_path, redis, code):
     def inspection(output="", code=0):
         """Reads the script first, or Ansible could get a broken pipe."""
@@ -76,13 +92,23 @@ class Registry:
     """Debian's docker-registry with the role's configuration, but on loopback and without a password."""
 
     def __init__(self, place):
-        self.address, self.config, self.ca = f"127.0.0.1:{(port := free_port())}", place / "config.yml", place / "ca.pem"
+        self.address, self.config, self.ca = (
+            f"127.0.0.1:{(port := free_port())}",
+            place / "config.yml",
+            place / "ca.pem",
+        )
         create_ca(place)
         certificate(place, "registry.ops1")
         text = render("registry", "config.yml", registry_port=port)
-        text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")
+        text = (
+            text.partition("auth:")[0]
+            .replace('":', '"127.0.0.1:')
+            .replace("/var/lib/docker-registry", f"{place}/blobs")
+        )
         self.config.write_text(text.replace("/etc/docker/registry", f"{place}/registry.ops1"))
-        self.process = subprocess.Popen(["docker-registry", "serve", self.config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen(
+            ["docker-registry", "serve", self.config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
         wait_for("the registry listens", lambda: listens(port))
         tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.ca))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), tls)
@@ -90,7 +116,9 @@ class Registry:
     def request(self, method, path, data=None, kind="application/vnd.docker.distribution.manifest.v2+json"):
         url = path if "://" in path else f"https://{self.address}/v2/holdfast/app/{path}"
         try:
-            return self.opener.open(urllib.request.Request(url, data, {"Content-Type": kind, "Accept": kind}, method=method))
+            return self.opener.open(
+                urllib.request.Request(url, data, {"Content-Type": kind, "Accept": kind}, method=method)
+            )
         except urllib.error.HTTPError as error:
             return error
 
@@ -100,17 +128,31 @@ class Registry:
         upload = self.request("POST", "blobs/uploads/").headers["Location"]
         assert self.request("PUT", f"{upload}&digest={layer}", content, "application/octet-stream").status == 201
         config = {"mediaType": "application/vnd.docker.container.image.v1+json", "size": len(content), "digest": layer}
-        manifest = {"schemaVersion": 2, "mediaType": "application/vnd.docker.distribution.manifest.v2+json", "config": config, "layers": []}
-        return self.request("PUT", "manifests/tag", json.dumps(manifest).encode()).headers["Docker-Content-Digest"], layer
+        manifest = {
+            "schemaVersion": 2,
+            "mediaType": "application/vnd.docker.distribution.manifest.v2+json",
+            "config": config,
+            "layers": [],
+        }
+        return self.request("PUT", "manifests/tag", json.dumps(manifest).encode()).headers[
+            "Docker-Content-Digest"
+        ], layer
 
 
 def test_only_holdfasts_own_unused_images_are_superseded():
-    names = {"old": "r:1/holdfast/app@sha256:1", "kept": "r:1/holdfast/app@sha256:2", "used": "r:1/holdfast/edge@sha256:3"}
+    names = {
+        "old": "r:1/holdfast/app@sha256:1",
+        "kept": "r:1/holdfast/app@sha256:2",
+        "used": "r:1/holdfast/edge@sha256:3",
+    }
     images = [
-        {"Id": name, "RepoDigests": [digest], "RepoTags": None} for name, digest in (names | {"foreign": "postgres@sha256:4"}).items()
+        {"Id": name, "RepoDigests": [digest], "RepoTags": None}
+        for name, digest in (names | {"foreign": "postgres@sha256:4"}).items()
     ]
     images += [{"Id": f"restore {tag}", "RepoDigests": [], "RepoTags": [f"holdfast/restore:{tag}"]} for tag in "ab"]
-    assert list(load("images", "images_prune").superseded(images, "r:1", {"sha256:2", "used", "holdfast/restore:b"})) == [
+    assert list(
+        load("images", "images_prune").superseded(images, "r:1", {"sha256:2", "used", "holdfast/restore:b"})
+    ) == [
         "old",
         "restore a",
     ]
@@ -132,8 +174,16 @@ def test_pruning_keeps_recorded_used_and_foreign_images(tmp_path):
         for name, target in files.items():
             (link := tmp_path / "etc/docker" / name).parent.mkdir(parents=True)
             link.symlink_to(target)
-        given = {"images_kept": [named["previous"], named["current"]], "images_registry_is_here": True, "images_lock_file": ""}
-        given |= {"images_registry_address": registry.address, "images_registry_username": "u", "images_registry_password": "secret"}
+        given = {
+            "images_kept": [named["previous"], named["current"]],
+            "images_registry_is_here": True,
+            "images_lock_file": "",
+        }
+        given |= {
+            "images_registry_address": registry.address,
+            "images_registry_username": "u",
+            "images_registry_password": "secret",
+        }
         play = {"tasks": [entry_point("images", "prune")]}
         succeeded(run_play(tmp_path, play, variables=given, PATH=f"{tmp_path}:{os.environ['PATH']}"))
         assert docker.called("* --force*") == changes

@@ -17,7 +17,9 @@ SUITES = {
 
 
 def stanzas(versions, more):
-    return "".join(f"Package: {name}\nArchitecture: all\nVersion: {version}\n{more}\n\n" for name, version in versions.items())
+    return "".join(
+        f"Package: {name}\nArchitecture: all\nVersion: {version}\n{more}\n\n" for name, version in versions.items()
+    )
 
 
 def test_security_advisories_and_point_releases_are_reported_as_pending_updates(tmp_path):
@@ -38,8 +40,17 @@ def test_security_advisories_and_point_releases_are_reported_as_pending_updates(
             env = os.environ | {"DPKG_ADMINDIR": str(tmp_path), "TMPDIR": str(tmp_path)}
             return host.run("sh", "-s", input=(ROOT / "roles/images/files/inspect.sh").read_text(), env=env)
 
-        pending = [line.split("\t")[1:] for line in succeeded(inspect(*SUITES)).stdout.splitlines() if line.startswith("pending")]
+        pending = [
+            line.split("\t")[1:]
+            for line in succeeded(inspect(*SUITES)).stdout.splitlines()
+            if line.startswith("pending")
+        ]
         # A rebuild would not update `held`, so reporting it would fail every build.
-        assert sorted(pending) == [["advisory", "1", "2"], ["both", "1", "3"], ["held-advisory", "1", "2"], ["point", "1", "1:1+deb13u1"]]
+        assert sorted(pending) == [
+            ["advisory", "1", "2"],
+            ["both", "1", "3"],
+            ["held-advisory", "1", "2"],
+            ["point", "1", "1:1+deb13u1"],
+        ]
         assert inspect("trixie").returncode == 3
         assert inspect("missing", "trixie-security").returncode == 100

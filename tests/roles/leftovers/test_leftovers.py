@@ -23,13 +23,25 @@ class Host:
             "redis/db_g1.before-20260501T101500Z-restore_node/appendonlydir",
         ):
             (place / name).mkdir(parents=True)
-        for name in ("redis/lost+found", "redis/.restore/db_g1", "backup/db_g1/sets", "backup/db_g9/sets", "backup/other"):
+        for name in (
+            "redis/lost+found",
+            "redis/.restore/db_g1",
+            "backup/db_g1/sets",
+            "backup/db_g9/sets",
+            "backup/other",
+        ):
             (place / name).mkdir(parents=True)
         (self.data / "db_g9/appendonlydir/x").write_bytes(b"x" * 10000)
         os.utime(self.data / "db_g9", (time.time() - 3 * 86400 - 60,) * 2)
         (self.data / "link").symlink_to(self.data / "db_g9")
         self.docker = {
-            "container": [{"Id": "c1", "Image": "sha256:1", "Mounts": [{"Source": str(self.data / "db_g1")}, {"Source": str(place)}]}],
+            "container": [
+                {
+                    "Id": "c1",
+                    "Image": "sha256:1",
+                    "Mounts": [{"Source": str(self.data / "db_g1")}, {"Source": str(place)}],
+                }
+            ],
             "volume": [{"Name": "lost", "Mountpoint": str(place / "nowhere"), "CreatedAt": "2026-05-01T10:00:00Z"}],
             "image": [
                 {
@@ -59,9 +71,13 @@ class Host:
         return json.dumps(found)
 
     def play(self, *remove: str, check: bool = False) -> tuple[int, str]:
-        (self.place / "hosts.yml").write_text("all: {hosts: {here: {ansible_connection: local}, there: {ansible_connection: local}}}\n")
+        (self.place / "hosts.yml").write_text(
+            "all: {hosts: {here: {ansible_connection: local}, there: {ansible_connection: local}}}\n"
+        )
         tasks = "[{ansible.builtin.import_role: {name: leftovers}}]"
-        (self.place / "play.yml").write_text(f"[{{hosts: here, gather_facts: false, any_errors_fatal: true, tasks: {tasks}}}]\n")
+        (self.place / "play.yml").write_text(
+            f"[{{hosts: here, gather_facts: false, any_errors_fatal: true, tasks: {tasks}}}]\n"
+        )
         given = {
             "leftovers_nodes": ["db_g1"],
             "leftovers_images": ["app@sha256:2"],
@@ -70,14 +86,23 @@ class Host:
             "ansible_python_interpreter": "{{ ansible_playbook_python }}",
             "remove": remove,
         }
-        arguments = [self.place / "play.yml", "-i", self.place / "hosts.yml", "-e", json.dumps(given), *(["--check"] if check else [])]
+        arguments = [
+            self.place / "play.yml",
+            "-i",
+            self.place / "hosts.yml",
+            "-e",
+            json.dumps(given),
+            *(["--check"] if check else []),
+        ]
         done = playbook(*arguments, PATH=f"{self.place}:{os.environ['PATH']}")
         return done.returncode, done.stdout + done.stderr
 
     def names(self) -> list[str]:
         code, output = self.play()
         assert code == 0, output
-        return [line.strip().strip('",').split(": ")[0] for line in output.splitlines() if line.strip().startswith('"here ')]
+        return [
+            line.strip().strip('",').split(": ")[0] for line in output.splitlines() if line.strip().startswith('"here ')
+        ]
 
     @property
     def removed(self) -> list[str]:
@@ -122,7 +147,14 @@ def test_only_the_named_items_are_removed(host, listed):
 
 @pytest.mark.parametrize(
     "wrong",
-    ["directory {data}/db_g1", "here directory {data}/db_g1", "here directory {data}", "here volume x", "db_g9", "there volume lost"],
+    [
+        "directory {data}/db_g1",
+        "here directory {data}/db_g1",
+        "here directory {data}",
+        "here volume x",
+        "db_g9",
+        "there volume lost",
+    ],
 )
 def test_one_unlisted_item_cancels_the_whole_removal(host, listed, wrong):
     code, output = host.play(listed[1], wrong.format(data=host.data))
@@ -132,7 +164,9 @@ def test_one_unlisted_item_cancels_the_whole_removal(host, listed, wrong):
 
 def test_items_in_use_are_not_listed(host, listed):
     """A mount, a running image and a lock each hide one item. The original list is the control."""
-    host.docker["container"].append({"Id": "c2", "Image": "sha256:3", "Mounts": [{"Source": f"{host.data}/db_g9/appendonlydir"}]})
+    host.docker["container"].append(
+        {"Id": "c2", "Image": "sha256:3", "Mounts": [{"Source": f"{host.data}/db_g9/appendonlydir"}]}
+    )
     (host.data / ".restore/.db_g1.restore.lock").touch()
     with (host.data / ".restore/.db_g1.restore.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -67,7 +67,9 @@ class Chain:
 
     def collect(self, certificate_name: str = "monitoring.ops1", hosts: tuple[str, ...] = ("a1", "b1")) -> None:
         self._start(
-            "collect", certificate_name, {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90, "max_bytes": 10 << 30}
+            "collect",
+            certificate_name,
+            {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90, "max_bytes": 10 << 30},
         )
 
     def send(self, certificate_name: str = "monitoring.a1", hides_addresses: bool = False) -> None:
@@ -113,10 +115,18 @@ class Chain:
         )
 
     def collected(self) -> list[dict[str, Any]]:
-        return [json.loads(line) for day in sorted(self.place.glob("log/hosts/a1/*.jsonl")) for line in day.read_text().splitlines()]
+        return [
+            json.loads(line)
+            for day in sorted(self.place.glob("log/hosts/a1/*.jsonl"))
+            for line in day.read_text().splitlines()
+        ]
 
     def wait_for_all(self) -> Counter[int]:
-        wait_for("all lines are collected", lambda: len({line["number"] for line in self.collected()}) == self.written, WITHIN_SEC)
+        wait_for(
+            "all lines are collected",
+            lambda: len({line["number"] for line in self.collected()}) == self.written,
+            WITHIN_SEC,
+        )
         return Counter(line["number"] for line in self.collected())
 
 
@@ -136,7 +146,12 @@ class Recorder:
         self.docker, self.record = place / "containers/c1/c1-json.log", place / "log/audit.jsonl"
         for path in (self.docker.parent, self.record.parent, place / "spool"):
             path.mkdir(parents=True, exist_ok=True)
-        task = {"ansible.builtin.template": {"src": str(ROLE / "templates/rsyslog.conf.j2"), "dest": str(place / "rsyslog.conf")}}
+        task = {
+            "ansible.builtin.template": {
+                "src": str(ROLE / "templates/rsyslog.conf.j2"),
+                "dest": str(place / "rsyslog.conf"),
+            }
+        }
         done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]}, *arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         text = (place / "rsyslog.conf").read_text()
@@ -164,7 +179,14 @@ class Recorder:
 
     def output(self, line: str) -> None:
         with self.docker.open("a") as file:
-            file.write(json.dumps({"log": line + "\n", "stream": "stdout", "time": "2026-05-01T10:14:59Z"}, separators=(",", ":")) + "\n")
+            file.write(
+                json.dumps(
+                    {"log": line + "\n", "stream": "stdout", "time": "2026-05-01T10:14:59Z"}, separators=(",", ":")
+                )
+                + "\n"
+            )
 
     def events(self) -> list[str]:
-        return [json.loads(line)["event"] for line in self.record.read_text().splitlines()] if self.record.exists() else []
+        return (
+            [json.loads(line)["event"] for line in self.record.read_text().splitlines()] if self.record.exists() else []
+        )

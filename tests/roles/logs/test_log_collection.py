@@ -1,4 +1,6 @@
-"""Audit logging on a host and shipping to the collector, with Debian's rsyslogd and the role's programs and configuration."""
+"""Audit logging on a host and shipping to the collector, with Debian's rsyslogd and the role's programs and
+configuration.
+"""
 
 import gzip
 import json
@@ -40,7 +42,9 @@ def test_nothing_is_lost_during_a_collector_outage(chain):
         chain.write(1000)
     chain.send()
     chain.write(10)
-    wait_for("the outage is reported", lambda: chain.processes.output("send").count("COLLECTOR_AWAY") > outages, WITHIN_SEC)
+    wait_for(
+        "the outage is reported", lambda: chain.processes.output("send").count("COLLECTOR_AWAY") > outages, WITHIN_SEC
+    )
     assert len(chain.collected()) == 100, "precondition: no collector may run during the outage"
     chain.collect()
     assert set(chain.wait_for_all().values()) == {1}
@@ -132,7 +136,10 @@ def test_a_line_appended_to_a_rotated_file_is_delivered(chain):
 
 @pytest.mark.parametrize(
     ("sender", "collector", "expected"),
-    [("registry.a1", "monitoring.ops1", "403"), ("monitoring.a1", "registry.ops1", "its certificate is for registry.ops1")],
+    [
+        ("registry.a1", "monitoring.ops1", "403"),
+        ("monitoring.a1", "registry.ops1", "its certificate is for registry.ops1"),
+    ],
 )
 def test_another_certificate_of_the_same_ca_is_refused(chain, sender, collector, expected):
     """Covers a wrong certificate on the sender and on the collector.
@@ -155,7 +162,11 @@ def test_lines_of_a_host_that_is_not_in_the_inventory_are_refused(chain):
     chain.write(1)
     chain.collect(hosts=("b1",))
     chain.send()
-    wait_for("the rejection is logged", lambda: "no lines are taken from monitoring.a1" in chain.processes.output("send"), WITHIN_SEC)
+    wait_for(
+        "the rejection is logged",
+        lambda: "no lines are taken from monitoring.a1" in chain.processes.output("send"),
+        WITHIN_SEC,
+    )
     assert not chain.collected()
 
 
@@ -184,13 +195,20 @@ def test_addresses_in_ssh_lines_are_pseudonymized_before_shipping(chain, address
     (chain.place / "state/pseudonyms.key").touch()  # an empty key file, as after a power cut
     chain.collect()
     chain.send(hides_addresses=True)
-    for message in (f"Accepted publickey for admin from {address} port 4711 ssh2", f"authentication failure; rhost={address}  user=root"):
+    for message in (
+        f"Accepted publickey for admin from {address} port 4711 ssh2",
+        f"authentication failure; rhost={address}  user=root",
+    ):
         chain.write(1, source="sshd-session", ts="2026-05-01T10:14:59.000Z", message=message)
     chain.write(1, key="sshd", message=f"from {address} port 1")
     chain.wait_for_all()
     accepted, failed, other = chain.collected()
     pseudonym = accepted["message"].split()[5]
-    assert pseudonym.startswith("p:") and f"rhost={pseudonym} " in failed["message"] and accepted["ts"] == "2026-05-01T10:14:59.000Z"
+    assert (
+        pseudonym.startswith("p:")
+        and f"rhost={pseudonym} " in failed["message"]
+        and accepted["ts"] == "2026-05-01T10:14:59.000Z"
+    )
     assert address in other["message"], "the service's lines must be shipped unchanged"
 
 
@@ -201,7 +219,14 @@ def recorder(tmp_path, processes) -> Recorder:
 
 def test_writes_and_breaker_changes_are_audited_but_reads_are_not(recorder):
     recorder.start()
-    wanted = ["CP_COMMIT", "CP_ABORTED", "AP_COMMIT", "BREAKER_CHANGE", "AUTHORIZATION_FAILURE", "TWO_VALUES_ONE_VERSION"]
+    wanted = [
+        "CP_COMMIT",
+        "CP_ABORTED",
+        "AP_COMMIT",
+        "BREAKER_CHANGE",
+        "AUTHORIZATION_FAILURE",
+        "TWO_VALUES_ONE_VERSION",
+    ]
     recorder.log("CP_READ", key="CP_COMMIT")
     recorder.log("BREAKER_CHANGE", stream="log")  # the same change in the operational log
     for event in wanted:

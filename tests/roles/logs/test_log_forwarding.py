@@ -43,10 +43,14 @@ class Forwarding:
         self.processes.start("forward", "python3", "-Es", self.place / "holdfast-logs-send", "forward")
 
     def start_receiver(self, authentication="anon") -> None:
-        config = RECEIVER.format(place=self.place, tls=self.place / "registry.ops1", port=self.host.port, authentication=authentication)
+        config = RECEIVER.format(
+            place=self.place, tls=self.place / "registry.ops1", port=self.host.port, authentication=authentication
+        )
         (self.place / "receiver.conf").write_text(config)
         self.processes.start("receiver", *rsyslogd(self.place / "receiver.conf"))
-        wait_for("the receiver listens", lambda: listens(self.host.port), WITHIN_SEC, logs=[self.place / "receiver.log"])
+        wait_for(
+            "the receiver listens", lambda: listens(self.host.port), WITHIN_SEC, logs=[self.place / "receiver.log"]
+        )
 
     def start_syslog_ng(self, source: str, limit: int) -> None:
         place, port = self.place, self.host.port
@@ -90,7 +94,11 @@ def test_audit_and_operational_logs_are_buffered_until_the_receiver_starts(forwa
     recorder.start()
     forwarding.start()
     forwarding.wait_for_failure()
-    messages = ['{"stream":"edge","status":503}', 'Redis: "é"', json.dumps({"event": "CP_COMMIT", "why": '"stream": "audit"'})]
+    messages = [
+        '{"stream":"edge","status":503}',
+        'Redis: "é"',
+        json.dumps({"event": "CP_COMMIT", "why": '"stream": "audit"'}),
+    ]
     for line in ['{"stream":"edge","status":200}', *messages]:
         recorder.output(line)
     recorder.log("CP_READ")
@@ -131,7 +139,9 @@ def test_an_outage_with_rotations_and_a_restart_loses_nothing(forwarding):
     forwarding.wait_for_all()
 
 
-@pytest.mark.parametrize(("authentication", "settings"), [("anon", {"ca": ""}), ("x509/certvalid", {})], ids=["untrusted", "rejecting"])
+@pytest.mark.parametrize(
+    ("authentication", "settings"), [("anon", {"ca": ""}), ("x509/certvalid", {})], ids=["untrusted", "rejecting"]
+)
 def test_logs_do_not_count_as_delivered_after_a_tls_failure(forwarding, authentication, settings):
     forwarding.host.write(1)
     forwarding.start_receiver(authentication)
@@ -141,7 +151,9 @@ def test_logs_do_not_count_as_delivered_after_a_tls_failure(forwarding, authenti
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("source", "limit"), [("network", 65536), ("network", 8192), ("syslog", 8192), ("syslog", 2048)])
+@pytest.mark.parametrize(
+    ("source", "limit"), [("network", 65536), ("network", 8192), ("syslog", 8192), ("syslog", 2048)]
+)
 def test_syslog_ng_receives_every_line_around_a_long_one(forwarding, source, limit):
     """network() splits at newlines. syslog() counts octets, and disconnects on a message over its limit."""
     forwarding.start_syslog_ng(source, limit)
@@ -176,6 +188,9 @@ def test_any_line_becomes_one_valid_frame(case):
 def test_preflight_refuses_bad_settings(tmp_path):
     bad = {"host": "tls://localhost:6514", "port": "syslog", "ca_file": str(tmp_path / "missing.pem")}
     hosts = {name: {f"logs_forward_{name}": value} for name, value in bad.items()} | {"good": {}}
-    tasks = [{"import_role": {"name": "logs", "tasks_from": "preflight"}}, {"debug": {"msg": "accepted:{{ inventory_hostname }}"}}]
+    tasks = [
+        {"import_role": {"name": "logs", "tasks_from": "preflight"}},
+        {"debug": {"msg": "accepted:{{ inventory_hostname }}"}},
+    ]
     done = run_play(tmp_path, {"tasks": tasks}, hosts=hosts, variables={"logs_forward_host": "localhost"})
     assert [name for name in hosts if f"accepted:{name}" in done.stdout] == ["good"]

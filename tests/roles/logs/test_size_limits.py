@@ -1,4 +1,6 @@
-"""Audit logs stay within their size limits: on a host with Debian's logrotate, in the archive's buffer, and on a monitor."""
+"""Audit logs stay within their size limits: on a host with Debian's logrotate, in the archive's buffer, and on a
+monitor.
+"""
 
 import os
 import subprocess
@@ -27,7 +29,9 @@ def sparse(path, size):
 @pytest.mark.parametrize(("file_bytes", "kept"), [(GIB, 4), (GIB // 2, 7)])
 def test_logrotate_deletes_the_oldest_files_over_the_limit(tmp_path, file_bytes, kept):
     text = render("logs", "logrotate")
-    (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))
+    (tmp_path / "conf").write_text(
+        text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true")
+    )
     old = [tmp_path / f"audit.jsonl-2026010{day}-{1767225600 + day * 86400}.gz" for day in range(1, 8)]
     for path in old:
         sparse(path, file_bytes)
@@ -41,7 +45,12 @@ def test_logrotate_deletes_the_oldest_files_over_the_limit(tmp_path, file_bytes,
 def test_the_archive_buffer_stops_growing_while_uploads_fail(tmp_path, monkeypatch):
     send = load_file("roles/logs/files/holdfast-logs-send")
     restic = ["restic", "--no-cache", "--insecure-no-password", "--repo", str(tmp_path / "unmounted")]
-    for name, value in {"LOG": tmp_path / "audit.jsonl", "STATE": tmp_path, "DAYS": tmp_path / "archive", "RESTIC": restic}.items():
+    for name, value in {
+        "LOG": tmp_path / "audit.jsonl",
+        "STATE": tmp_path,
+        "DAYS": tmp_path / "archive",
+        "RESTIC": restic,
+    }.items():
         monkeypatch.setattr(send, name, value)
     send.LOG.write_text(f'{{"message": "{"x" * 1000}"}}\n' * 4000)
     assert [send.archive(1 << 20), send.archive(1 << 20)] == [1, 1]
@@ -67,8 +76,12 @@ def test_a_flood_from_one_host_displaces_only_its_own_collected_logs(tmp_path, m
 @pytest.mark.root  # logrotate creates root's files
 def test_the_forwarding_queue_is_bounded(tmp_path):
     text = render("logs", "logrotate", logs_forward_host="localhost")
-    (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))
+    (tmp_path / "conf").write_text(
+        text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true")
+    )
     for suffix in ["", *(f"-2026010{day}-{1767225600 + day * 86400}.gz" for day in range(1, 10))]:
         sparse(tmp_path / f"operational.jsonl{suffix}", 21 << 20)
-    succeeded(subprocess.run(["logrotate", "--state", tmp_path / "state", tmp_path / "conf"], capture_output=True, text=True))
+    succeeded(
+        subprocess.run(["logrotate", "--state", tmp_path / "state", tmp_path / "conf"], capture_output=True, text=True)
+    )
     assert len(list(tmp_path.glob("operational.jsonl-*"))) == 7

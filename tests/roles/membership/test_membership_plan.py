@@ -15,18 +15,30 @@ def address(zone: str) -> str:
 
 def regions(east: str, west: str = "w", **numbers: int) -> dict:
     def hosts(zones: str) -> dict:
-        return {z: {"ansible_host": address(z), "zone": z} | ({"node_number": numbers[z]} if z in numbers else {}) for z in zones}
+        return {
+            z: {"ansible_host": address(z), "zone": z} | ({"node_number": numbers[z]} if z in numbers else {})
+            for z in zones
+        }
 
     return PLACE_NODES({name: hosts(zones) for name, zones in (("east", east), ("west", west)) if zones}, "east")
 
 
 def plan(running: dict, wanted: dict, gone=(), note=None, serving="east", access=None) -> dict:
     """Plan the change to `wanted`, with hosts that report the deployed topology `running`."""
-    hosts = {edge["host"]: {"region": "", "nodes": {}, "note": {}, "serving": []} for one in wanted.values() for edge in one["edges"]}
+    hosts = {
+        edge["host"]: {"region": "", "nodes": {}, "note": {}, "serving": []}
+        for one in wanted.values()
+        for edge in one["edges"]
+    }
     for name, region in running.items():
         places = {node["name"]: f"{node['address']}:{node['port']}" for node in region["nodes"]}
         for host in {edge["host"] for edge in region["edges"]} & set(hosts):
-            hosts[host] = {"region": name, "nodes": places, "note": note or {}, "serving": [{"epoch": 1, "region": serving}]}
+            hosts[host] = {
+                "region": name,
+                "nodes": places,
+                "note": note or {},
+                "serving": [{"epoch": 1, "region": serving}],
+            }
             hosts[host]["access"] = (access or {}).get(name, {})
     return membership_plan(hosts, wanted, list(gone))
 
@@ -41,17 +53,27 @@ def test_adding_two_zones_adds_two_nodes():
 def test_departing_hosts_are_identified_by_address_and_get_no_traffic():
     result = plan(regions("abcde"), regions("abc"))
     assert (result["leaving"], result["leaving_hosts"]) == (FOUR_AND_FIVE, {address("d"): "a", address("e"): "a"})
-    assert result["during"]["west"] == regions("abcde")["west"], "replicas on a remaining host must keep running during the change"
+    assert result["during"]["west"] == regions("abcde")["west"], (
+        "replicas on a remaining host must keep running during the change"
+    )
     assert result["during"]["east"]["edges"] == regions("abc")["east"]["edges"]
 
 
 def test_departing_hosts_behind_nat_are_known_by_their_public_addresses():
-    access = {"east": {name: {"ssh": f"{name}.example.net", "public_address": f"198.51.100.{name[-1]}"} for name in FOUR_AND_FIVE}}
+    access = {
+        "east": {
+            name: {"ssh": f"{name}.example.net", "public_address": f"198.51.100.{name[-1]}"} for name in FOUR_AND_FIVE
+        }
+    }
     result = plan(regions("abcde"), regions("abc"), gone=["198.51.100.5"], access=access)
-    assert result["leaving_hosts"] == {"198.51.100.4": "a"} and result["ssh_hosts"]["198.51.100.4"] == "db_g4.example.net"
+    assert (
+        result["leaving_hosts"] == {"198.51.100.4": "a"} and result["ssh_hosts"]["198.51.100.4"] == "db_g4.example.net"
+    )
     resumed = plan(regions("abc"), regions("abc"), note=result["note"])
     assert resumed["during"] == result["during"], "a resumed run must recover the departing hosts from the saved note"
-    placement = {zone: {"ansible_host": address(zone), "private_network": "west" if zone == "w" else "east"} for zone in "abcw"}
+    placement = {
+        zone: {"ansible_host": address(zone), "private_network": "west" if zone == "w" else "east"} for zone in "abcw"
+    }
     from_west = topology.Topology({"zones": [*placement]}, placement).nodes(result["during"]["east"]["nodes"], "w")
     assert [node["address"] for node in from_west[3:]] == ["198.51.100.4", "198.51.100.5"]
 
@@ -67,7 +89,11 @@ def test_an_interrupted_change_can_be_resumed_or_reverted_from_either_topology(r
     note = plan(regions("abc"), regions("abcde"))["note"]
     resumed, reverted = (plan(regions(running), regions(zones), note=note) for zones in ("abcde", "abc"))
     assert resumed["note"] == reverted["note"] == note
-    assert (resumed["leaving"], reverted["leaving"], list(reverted["leaving_hosts"])) == ([], FOUR_AND_FIVE, [address("d"), address("e")])
+    assert (resumed["leaving"], reverted["leaving"], list(reverted["leaving_hosts"])) == (
+        [],
+        FOUR_AND_FIVE,
+        [address("d"), address("e")],
+    )
 
 
 def test_nodes_that_have_left_are_not_waited_for_unless_they_join_again():

@@ -26,13 +26,19 @@ def sink():
 
 @pytest.fixture(scope="module")
 def receivers(sink):
-    own = {"api_url": f"{sink.url}/own", "title": "🔥 Störung", "text": '!unsafe {{ template "team.text" . }} {{ .Status }}'}
+    own = {
+        "api_url": f"{sink.url}/own",
+        "title": "🔥 Störung",
+        "text": '!unsafe {{ template "team.text" . }} {{ .Status }}',
+    }
     return [
         {"name": "critical", "pagerduty_configs": [{"url": f"{sink.url}/pager", "routing_key": SECRET}]},
         {
             "name": "warning",
             "slack_configs": [{"api_url": f"{sink.url}/chat"}, own],
-            "email_configs": [{"to": "a@localhost", "from": "b@localhost", "smarthost": sink.smarthost, "require_tls": False}],
+            "email_configs": [
+                {"to": "a@localhost", "from": "b@localhost", "smarthost": sink.smarthost, "require_tls": False}
+            ],
             "msteams_configs": [{"webhook_url": f"{sink.url}/markdown"}],
         },
     ]
@@ -57,7 +63,10 @@ def alertmanager(tmp_path_factory, sink, receivers):
 
 
 def fire(alertmanager, *names, runbooks=RUNBOOKS, **labels):
-    """Send a group of alerts. The last one is backdated, so that Alertmanager notifies without waiting for group_wait."""
+    """Send a group of alerts.
+
+    The last one is backdated, so that Alertmanager notifies without waiting for group_wait.
+    """
     alerts = [
         {
             "labels": {"alertname": name, "instance": f"host{number}", **labels},
@@ -87,7 +96,11 @@ def test_chat_and_mail_name_each_alert_with_its_summary_command_and_page(alertma
     assert chat["title"] == mail["subject"] == "[FIRING:3] NodeDown, DiskFills (west)"
     assert chat["title_link"] == f"{PAGES}/start.html"
     escaped = FIRST.replace("<", "&lt;").replace(">", "&gt;")
-    for text, command in [(chat["text"], escaped), (mail["html"], escaped), (sink.wait_for("/markdown", "west")["text"], f"`{FIRST}`")]:
+    for text, command in [
+        (chat["text"], escaped),
+        (mail["html"], escaped),
+        (sink.wait_for("/markdown", "west")["text"], f"`{FIRST}`"),
+    ]:
         assert command in text
         for name in ("NodeDown", "DiskFills"):
             assert f"Summary of {name}." in text and f"{RUNBOOKS}#{name}" in text
@@ -126,13 +139,30 @@ def test_the_heartbeat_comes_at_least_once_a_minute(alertmanager, sink):
 
 def test_the_test_alert_reaches_every_receiver(alertmanager, sink, receivers):
     heartbeat = {"name": "heartbeat", "webhook_configs": [{}]}
-    assert tester.send(alertmanager.api, "m1", [*receivers, heartbeat]) == {"critical": "", "warning": "", "heartbeat": ""}
-    assert {path for path, body in sink.received if "test-" in str(body)} == {"/pager", "/chat", "/own", "mail", "/markdown", "/beat"}
+    assert tester.send(alertmanager.api, "m1", [*receivers, heartbeat]) == {
+        "critical": "",
+        "warning": "",
+        "heartbeat": "",
+    }
+    assert {path for path, body in sink.received if "test-" in str(body)} == {
+        "/pager",
+        "/chat",
+        "/own",
+        "mail",
+        "/markdown",
+        "/beat",
+    }
 
 
 def test_the_test_alert_names_a_silence_and_a_receiver_without_integrations(alertmanager, receivers):
     matchers = [{"name": "severity", "value": "critical", "isRegex": False}]
-    silence = {"matchers": matchers, "startsAt": tester.timestamp(0), "endsAt": tester.timestamp(60), "createdBy": "a", "comment": "b"}
+    silence = {
+        "matchers": matchers,
+        "startsAt": tester.timestamp(0),
+        "endsAt": tester.timestamp(60),
+        "createdBy": "a",
+        "comment": "b",
+    }
     silence_id = alertmanager.api.json("/api/v2/silences", "POST", silence)["silenceID"]
     try:
         failures = tester.send(alertmanager.api, "m1", [receivers[0], {"name": "warning"}])
@@ -160,9 +190,16 @@ def reconfigure(alertmanager):
     write(original)
 
 
-@pytest.mark.parametrize(("url", "cause"), [("{sink}/404", "404"), ("{sink}/503", "503"), ("http://127.0.0.1:1", "connection refused")])
-def test_the_test_alert_reports_a_failing_receiver_without_its_secret(alertmanager, sink, receivers, reconfigure, url, cause):
-    broken = {"name": "critical", "webhook_configs": [{"url": f"{sink.url}/fine"}, {"url": f"{url.format(sink=sink.url)}/{SECRET}"}]}
+@pytest.mark.parametrize(
+    ("url", "cause"), [("{sink}/404", "404"), ("{sink}/503", "503"), ("http://127.0.0.1:1", "connection refused")]
+)
+def test_the_test_alert_reports_a_failing_receiver_without_its_secret(
+    alertmanager, sink, receivers, reconfigure, url, cause
+):
+    broken = {
+        "name": "critical",
+        "webhook_configs": [{"url": f"{sink.url}/fine"}, {"url": f"{url.format(sink=sink.url)}/{SECRET}"}],
+    }
     reconfigure(broken)
     failures = tester.send(alertmanager.api, "m1", [broken, receivers[1]])
     assert failures["warning"] == "" and cause in failures["critical"] and SECRET not in failures["critical"], failures

@@ -1,4 +1,6 @@
-"""The monitors' console pages, and the files exported for an external Prometheus and Grafana, checked with Debian's Prometheus."""
+"""The monitors' console pages, and the files exported for an external Prometheus and Grafana, checked with Debian's
+Prometheus.
+"""
 
 import json
 import re
@@ -51,9 +53,12 @@ def files(tmp_path_factory) -> Path:
     hosts = yaml.safe_load((inventory / "hosts.yml").read_text())
     del hosts["all"]["children"]["monitors"]
     (inventory / "hosts.yml").write_text(yaml.safe_dump(hosts))
-    (inventory / "group_vars/all/own.yml").write_text('exporters_monitors: [{name: prometheus.example.net, address: "192.0.2.99"}]\n')
+    (inventory / "group_vars/all/own.yml").write_text(
+        'exporters_monitors: [{name: prometheus.example.net, address: "192.0.2.99"}]\n'
+    )
     (inventory / "monitoring/prometheus").mkdir(parents=True)
-    (inventory / "monitoring/prometheus/rules.yml").write_text("groups: []\n")  # left by an earlier run; must not be parsed as inventory
+    # left by an earlier run; must not be parsed as inventory
+    (inventory / "monitoring/prometheus/rules.yml").write_text("groups: []\n")
     play(place, play_calling("playbooks/monitoring.yml", "monitoring", "files"), inventory)
     return inventory / "monitoring"
 
@@ -70,9 +75,15 @@ def monitor(tmp_path_factory, files) -> Iterator[str]:
     what = {"hosts": "lab-ops1", "gather_facts": False, "connection": "local", "tasks": tasks}
     play(place, what, ROOT / "inventories/lab", monitoring_receivers=[], monitoring_upkeep_days=14)
     (place / "broken.html").write_text('{{ query "sum(" }}')
-    (place / "prometheus.yml").write_text(f"rule_files: [{files}/prometheus/rules.yml, {files}/prometheus/settings.yml]\n")
+    (place / "prometheus.yml").write_text(
+        f"rule_files: [{files}/prometheus/rules.yml, {files}/prometheus/settings.yml]\n"
+    )
     address = f"127.0.0.1:{free_port()}"
-    options = {"config.file": place / "prometheus.yml", "storage.tsdb.path": place / "data", "web.listen-address": address}
+    options = {
+        "config.file": place / "prometheus.yml",
+        "storage.tsdb.path": place / "data",
+        "web.listen-address": address,
+    }
     options |= {"web.console.templates": place, "web.console.libraries": place}
     command = [DEBIAN / "prometheus/usr/bin/prometheus", *(f"--{name}={value}" for name, value in options.items())]
     with (place / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
@@ -101,7 +112,9 @@ def test_every_page_is_served(monitor):
 
 def test_every_alert_links_to_its_page(monitor, files):
     rules = yaml.safe_load((files / "prometheus/rules.yml").read_text())["groups"]
-    links = [rule["annotations"]["runbook_url"].split("#") for group in rules for rule in group["rules"] if "alert" in rule]
+    links = [
+        rule["annotations"]["runbook_url"].split("#") for group in rules for rule in group["rules"] if "alert" in rule
+    ]
     assert {page for page, _ in links} == {"{{ $externalURL }}/consoles/alerts.html"}
     served = requests.get(f"{monitor}/consoles/alerts.html", timeout=30).text
     exported = (files / "prometheus/alerts.html").read_text()
@@ -115,7 +128,9 @@ def test_every_alert_links_to_its_page(monitor, files):
     assert "<script" not in exported and "{{" not in exported
 
 
-@pytest.mark.parametrize(("url", "valid"), [("https://[fd00::1]:8443/on-call/", True), ("wiki/holdfast", False), ('https://a/"b', False)])
+@pytest.mark.parametrize(
+    ("url", "valid"), [("https://[fd00::1]:8443/on-call/", True), ("wiki/holdfast", False), ('https://a/"b', False)]
+)
 def test_runbook_links_can_point_elsewhere(tmp_path, url, valid):
     tasks = [
         {"ansible.builtin.import_role": {"name": "monitoring", "tasks_from": "base_url"}},
@@ -173,7 +188,12 @@ def test_an_external_prometheus_accepts_the_exported_files(files, tmp_path):
     assert {job["job_name"]: len(job["static_configs"]) for job in jobs}["holdfast_host"] == 7
 
     subject = ["-subj", "/CN=CA", "-days", "2", "-keyout", "ca.key", "-out", "ca.pem"]
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", *subject], cwd=tmp_path, check=True, capture_output=True)
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", *subject],
+        cwd=tmp_path,
+        check=True,
+        capture_output=True,
+    )
     commands = re.findall(r"^\$ (.*)$", (files / "README.md").read_text(), re.MULTILINE)
     assert len(commands) == 2
     for command in commands:
@@ -185,9 +205,15 @@ def test_an_external_prometheus_accepts_the_exported_files(files, tmp_path):
     assert "DNS:prometheus.example.net" in output
 
     theirs = [{"job_name": name} for name in ("host", "service", "edge", "redis", "edge_probe", "tls", "dns")]
-    config = {"scrape_configs": theirs, "scrape_config_files": ["scrape.yml"], "rule_files": ["rules.yml", "settings.yml"]}
+    config = {
+        "scrape_configs": theirs,
+        "scrape_config_files": ["scrape.yml"],
+        "rule_files": ["rules.yml", "settings.yml"],
+    }
     (tmp_path / "prometheus.yml").write_text(yaml.safe_dump(config))
-    (tmp_path / "scrape.yml").write_text((tmp_path / "scrape.yml").read_text().replace("/etc/holdfast/exporters", str(tmp_path)))
+    (tmp_path / "scrape.yml").write_text(
+        (tmp_path / "scrape.yml").read_text().replace("/etc/holdfast/exporters", str(tmp_path))
+    )
     check = [DEBIAN / "promtool/usr/bin/promtool", "check", "config", tmp_path / "prometheus.yml"]
     done = subprocess.run(check, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -218,10 +244,19 @@ def unscoped(query: str) -> set[str]:
 
 
 def test_no_rule_or_panel_selects_another_team_s_targets(files):
-    groups = [group for name in ("rules", "settings") for group in yaml.safe_load((files / f"prometheus/{name}.yml").read_text())["groups"]]
+    groups = [
+        group
+        for name in ("rules", "settings")
+        for group in yaml.safe_load((files / f"prometheus/{name}.yml").read_text())["groups"]
+    ]
     rules = [rule for group in groups for rule in group["rules"]]
-    panels = [panel for page in PAGES for panel in json.loads((files / f"grafana/{page['name']}.json").read_text())["panels"]]
+    panels = [
+        panel for page in PAGES for panel in json.loads((files / f"grafana/{page['name']}.json").read_text())["panels"]
+    ]
     queries = [rule["expr"] for rule in rules] + [target["expr"] for panel in panels for target in panel["targets"]]
     assert {query: names for query in queries if (names := unscoped(query))} == {}
     assert {rule["labels"].get("part_of") for rule in rules if "alert" in rule} == {"holdfast"}
-    assert unscoped('sum by (job) (up{job="a"}) or rate(lamps[1m]) > on () a:b * up{part_of="holdfast"}') == {"up", "lamps"}
+    assert unscoped('sum by (job) (up{job="a"}) or rate(lamps[1m]) > on () a:b * up{part_of="holdfast"}') == {
+        "up",
+        "lamps",
+    }

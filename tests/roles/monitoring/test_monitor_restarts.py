@@ -23,7 +23,10 @@ def alertmanager(tmp_path, monkeypatch):
     (tmp_path / "alertmanager.yml").write_text(CONFIG.replace("NAME", "first"))
     (tmp_path / "ca.pem").write_text("old")
     with socket.create_server(("127.0.0.1", 0)) as peer:
-        cluster = [f"--cluster.listen-address=127.0.0.1:{free_port()}", f"--cluster.peer=127.0.0.1:{peer.getsockname()[1]}"]
+        cluster = [
+            f"--cluster.listen-address=127.0.0.1:{free_port()}",
+            f"--cluster.peer=127.0.0.1:{peer.getsockname()[1]}",
+        ]
         made = Alertmanager(tmp_path, *cluster, "--cluster.tcp-timeout=300ms")
         yield made
         made.systemctl("stop")
@@ -77,6 +80,9 @@ def test_a_rotation_restarts_alertmanager_after_its_new_ca_is_written(tmp_path):
     run = {"role": "monitoring", "tasks_from": "run"}
     assert {name for name, host in hosts.items() if run in host["pki_roles"]} == {"lab-ops1", "lab-dr1"}
     assert hosts["lab-ops1"]["pki_roles"].index(run) > hosts["lab-ops1"]["pki_roles"].index({"role": "exporters"})
-    startup = {one["unit"]: one["startup"] for one in yaml.safe_load((ROLE / "vars/main.yml").read_text())["__monitoring_daemons"]}
+    startup = {
+        one["unit"]: one["startup"]
+        for one in yaml.safe_load((ROLE / "vars/main.yml").read_text())["__monitoring_daemons"]
+    }
     cluster = yaml.safe_load((ROLE / "templates/cluster.yml.j2").read_text())
     assert cluster["tls_client_config"]["ca_file"] in startup["prometheus-alertmanager"]

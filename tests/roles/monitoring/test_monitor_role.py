@@ -48,7 +48,9 @@ class Host(OwnHost):
         succeeded(self.run(CERTIFICATES, "/etc/holdfast/exporters"))
         (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
         (place / "role.yml").write_text(PLAY)
-        self.sink = self.start(sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": str(ROOT), "PATH": PATH})
+        self.sink = self.start(
+            sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": str(ROOT), "PATH": PATH}
+        )
         self.url = self.sink.stdout.readline().strip()
 
     def close(self):
@@ -67,17 +69,31 @@ class Host(OwnHost):
                 for name, path in (("critical", critical), ("warning", "/fine"))
             ],
             "monitoring_heartbeat_url": f"{self.url}/beat",
-            "monitoring_hosts": [{"name": "m1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}],
+            "monitoring_hosts": [
+                {"name": "m1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
+            ],
             "monitoring_tls": [],
             "monitoring_health_image": "",
         }
         groups = {name: {"hosts": {"m1": variables | given}} for name in ("zones", "operations", "monitors")}
         (self.place / "hosts.json").write_text(json.dumps(groups))
-        env = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy") and not name.startswith("ANSIBLE_")}
-        env |= {"ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg", "PATH": f"{self.place}/bin:{PATH}", "https_proxy": "http://127.0.0.1:1"}
+        env = {
+            name: value
+            for name, value in os.environ.items()
+            if not name.lower().endswith("_proxy") and not name.startswith("ANSIBLE_")
+        }
+        env |= {
+            "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg",
+            "PATH": f"{self.place}/bin:{PATH}",
+            "https_proxy": "http://127.0.0.1:1",
+        }
         done = self.run(ROOT / ".venv/bin/ansible-playbook", "-i", "hosts.json", playbook, *arguments, env=env)
         assert SECRET not in done.stdout + done.stderr and PASSWORD not in done.stdout + done.stderr
-        return done.returncode, done.stdout + done.stderr, self.run("sh", "-c", "cat /run/calls; rm -f /run/calls").stdout.splitlines()
+        return (
+            done.returncode,
+            done.stdout + done.stderr,
+            self.run("sh", "-c", "cat /run/calls; rm -f /run/calls").stdout.splitlines(),
+        )
 
 
 @pytest.fixture(scope="module")
@@ -120,7 +136,9 @@ def test_the_error_of_htpasswd_is_shown(host):
     assert code == 2 and "illegal character" in output, output
 
 
-@pytest.mark.parametrize("given", [{"monitoring_wanted": False}, {"monitoring_receivers": []}, {"critical": "/not-deployed"}])
+@pytest.mark.parametrize(
+    "given", [{"monitoring_wanted": False}, {"monitoring_receivers": []}, {"critical": "/not-deployed"}]
+)
 def test_the_test_alert_fails_without_deployed_receivers(host, given):
     code, output, _ = host.ansible(ROOT / "playbooks/test_alert.yml", **given)
     assert code == 2 and "holdfast-deploy " in output and "delivered" not in output, output
@@ -132,4 +150,6 @@ def test_the_test_alert_reports_each_receiver_and_sets_the_exit_code(host):
     code, output, calls = host.ansible("role.yml", critical="/403")
     assert (code, calls) == (0, [f"reload {unit}" for unit in UNITS]), output
     code, output, _ = host.ansible(ROOT / "playbooks/test_alert.yml", critical="/403")
-    assert code == 2 and "critical: NOT delivered" in output and "403" in output and "warning: delivered" in output, output
+    assert code == 2 and "critical: NOT delivered" in output and "403" in output and "warning: delivered" in output, (
+        output
+    )

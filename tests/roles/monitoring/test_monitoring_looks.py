@@ -63,7 +63,11 @@ def monitor(tmp_path_factory):
     (place / "prometheus.yml").write_text(CONFIGURATION.replace("SHOWN", f"127.0.0.1:{server.server_port}"))
     (place / "rules.yml").write_text(RULES)
     port = free_port()
-    options = [f"--config.file={place}/prometheus.yml", f"--storage.tsdb.path={place}/data", f"--web.listen-address=127.0.0.1:{port}"]
+    options = [
+        f"--config.file={place}/prometheus.yml",
+        f"--storage.tsdb.path={place}/data",
+        f"--web.listen-address=127.0.0.1:{port}",
+    ]
     client = checks.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
     with running("prometheus", place, options, lambda: ready(client)):
         yield client
@@ -74,9 +78,19 @@ def monitor(tmp_path_factory):
 def running(package, place, options, is_ready):
     """Run a Debian daemon with its package's files mounted on /usr/share."""
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
-    with_share = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', DEBIAN / package / "usr/share"]
+    with_share = [
+        "unshare",
+        "--mount",
+        *user,
+        "sh",
+        "-c",
+        'mount --bind "$0" /usr/share && exec "$@"',
+        DEBIAN / package / "usr/share",
+    ]
     with (place / "log").open("w") as log:
-        process = subprocess.Popen([*with_share, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log)
+        process = subprocess.Popen(
+            [*with_share, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log
+        )
     wait_for("the daemon is ready or exits", lambda: is_ready() or process.poll() is not None, logs=[place / "log"])
     assert process.poll() is None, (place / "log").read_text()[-2000:]
     yield
@@ -133,7 +147,14 @@ def test_missing_pages_are_reported(monitor):
 
 def test_an_unreachable_monitor_fails_every_checklist_item_that_queries_it():
     """Each checklist item reports the connection error instead of raising an exception."""
-    given = {"url": "http://127.0.0.1:1", "username": "holdfast", "password": "anything", "ca_file": "", "name": "well", "monitors": 2}
+    given = {
+        "url": "http://127.0.0.1:1",
+        "username": "holdfast",
+        "password": "anything",
+        "ca_file": "",
+        "name": "well",
+        "monitors": 2,
+    }
     given |= {"log_hosts": ["lab-a1"], "pages": ["/consoles/start.html"], "tells": True, "heartbeat": True}
     items = checks.items(given)
     assert [item["passed"] for item in items] == [False] * 7 + [True], items
@@ -147,7 +168,11 @@ def test_an_unreachable_monitor_fails_every_checklist_item_that_queries_it():
 def alertmanager(tmp_path_factory):
     place, port = tmp_path_factory.mktemp("alertmanager"), free_port()
     (place / "alertmanager.yml").write_text("{route: {receiver: nobody}, receivers: [{name: nobody}]}")
-    options = [f"--config.file={place}/alertmanager.yml", f"--storage.path={place}/data", f"--web.listen-address=127.0.0.1:{port}"]
+    options = [
+        f"--config.file={place}/alertmanager.yml",
+        f"--storage.path={place}/data",
+        f"--web.listen-address=127.0.0.1:{port}",
+    ]
     client = alerts.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
     with running("prometheus-alertmanager", place, [*options, "--cluster.listen-address="], lambda: responds(client)):
         yield client
@@ -175,7 +200,9 @@ def test_a_silence_covers_its_region_but_not_the_heartbeat(alertmanager):
     alerts.silence(alertmanager, "east", 60, "a drill")
     alerts.silence(alertmanager, "none", 60, "a drill")
     alerts.silence(alertmanager, "east", 600, "another drill")
-    assert [one["comment"] for one in alertmanager.json("/api/v2/silences") if one["status"]["state"] == "active"].count("a drill") == 1
+    assert [
+        one["comment"] for one in alertmanager.json("/api/v2/silences") if one["status"]["state"] == "active"
+    ].count("a drill") == 1
     assert silenced(alertmanager, alertname="NodeDown", region="east", severity="warning")
     assert silenced(alertmanager, alertname="ServiceDown", severity="critical")
     assert not silenced(alertmanager, alertname="NodeDown", region="west", severity="warning")
@@ -201,7 +228,9 @@ def test_a_silence_is_renewed_until_the_drill_dies_or_hangs(alertmanager, tmp_pa
     silence = alerts.silence(alertmanager, "north", 600, "a drill")
     job = {"silences": {alertmanager.url: [silence]}, "seconds": 3, "limit_seconds": 5 if ending == "hangs" else 120}
     job |= {"heartbeat_file": str(heartbeat), "username": "holdfast", "password": "anything", "ca_file": ""}
-    subprocess.run([sys.executable, ROOT / "roles/monitoring/files/renew-silences"], input=json.dumps(job), text=True, check=True)
+    subprocess.run(
+        [sys.executable, ROOT / "roles/monitoring/files/renew-silences"], input=json.dumps(job), text=True, check=True
+    )
     ends = set()
 
     def renewed_twice():

@@ -1,4 +1,7 @@
-"""Preflight names a misconfigured alert receiver and the cause, without showing secrets. Covers hosts with and without amtool."""
+"""Preflight names a misconfigured alert receiver and the cause, without showing secrets.
+
+Covers hosts with and without amtool.
+"""
 
 import pytest
 from holdfast_ops import receivers as check
@@ -19,13 +22,25 @@ PLAY = """
 """
 #: Host -> (the receiver's integrations in YAML, words expected in the error). No words means that it is valid.
 INVENTORY = {
-    "go_template": ("slack_configs: [{api_url: URL, title: '{{ .CommonLabels.alertname }}'}]", ["critical", "title", "!unsafe"]),
-    "go_range": ("slack_configs: [{api_url: URL, text: '{{ range .Alerts }}x{{ end }}'}]", ["critical", "text", "!unsafe"]),
+    "go_template": (
+        "slack_configs: [{api_url: URL, title: '{{ .CommonLabels.alertname }}'}]",
+        ["critical", "title", "!unsafe"],
+    ),
+    "go_range": (
+        "slack_configs: [{api_url: URL, text: '{{ range .Alerts }}x{{ end }}'}]",
+        ["critical", "text", "!unsafe"],
+    ),
     "undefined": ("webhook_configs: [{url: '{{ vault_missing }}'}]", ["critical", "vault_missing"]),
-    "no_port": ("email_configs: [{to: a@localhost, from: b@localhost, smarthost: localhost}]", ["critical", "smarthost", "host:port"]),
+    "no_port": (
+        "email_configs: [{to: a@localhost, from: b@localhost, smarthost: localhost}]",
+        ["critical", "smarthost", "host:port"],
+    ),
     "typo": ("slack_configs: [{api_url: URL, chanel: x}]", ["critical", "chanel"]),
     "right": (
-        "slack_configs: [{api_url: '{{ vault_url }}', title: !unsafe '🔥 {{ .Status }}', text: '{% raw %}{{ .Status }}{% endraw %}'}]",
+        (
+            "slack_configs: [{api_url: '{{ vault_url }}', title: !unsafe '🔥 {{ .Status }}', text: "
+            "'{% raw %}{{ .Status }}{% endraw %}'}]"
+        ),
         [],
     ),
 }
@@ -52,7 +67,10 @@ def test_preflight_names_the_receiver_and_the_cause_without_the_secret(tmp_path)
     [
         ({"email_configs": [{"to": "a@localhost", "from": "b@localhost"}]}, "smarthost"),
         ({"email_configs": [MAIL | {"smarthost": "smtp://localhost:25"}]}, "smarthost"),
-        ({"email_configs": [MAIL | {"headers": {"Subject": '{{- template "team.title" . }}'}}]}, "monitoring_template_files"),
+        (
+            {"email_configs": [MAIL | {"headers": {"Subject": '{{- template "team.title" . }}'}}]},
+            "monitoring_template_files",
+        ),
         ({"slack_configs": [{"channel": "#ops"}]}, "api_url"),
         ({"slack_configs": {"api_url": URL}}, "slack_configs"),
         ({"slack_config": [{"api_url": URL}]}, "slack_configs"),
@@ -67,14 +85,23 @@ def test_common_mistakes_are_found_without_amtool(integrations, named):
 
 @pytest.mark.parametrize(
     ("receivers", "heartbeat"),
-    [([{"name": "pager"}], ""), ([{"name": "warning"}] * 2, ""), ([{}], ""), ({"name": "warning"}, ""), (None, ""), ([], SECRET)],
+    [
+        ([{"name": "pager"}], ""),
+        ([{"name": "warning"}] * 2, ""),
+        ([{}], ""),
+        ({"name": "warning"}, ""),
+        (None, ""),
+        ([], SECRET),
+    ],
 )
 def test_receivers_with_an_invalid_name_or_structure_are_refused(receivers, heartbeat):
     [mistake] = check.mistakes(receivers, heartbeat, {})
     assert SECRET not in mistake
 
 
-@pytest.mark.parametrize("paths", ["team.tmpl", ["missing.tmpl"], ["*.tmpl"], ["team.tmpl", "./team.tmpl"], ["holdfast.tmpl"]])
+@pytest.mark.parametrize(
+    "paths", ["team.tmpl", ["missing.tmpl"], ["*.tmpl"], ["team.tmpl", "./team.tmpl"], ["holdfast.tmpl"]]
+)
 def test_template_files_that_cannot_be_used_are_refused(tmp_path, paths):
     for name in ("team.tmpl", "holdfast.tmpl"):
         (tmp_path / name).write_text("text")
@@ -113,7 +140,10 @@ def test_a_broken_template_file_is_named(errors):
 def test_receivers_with_only_the_required_fields_pass_amtool(errors):
     """Also renders each default Alertmanager template that Holdfast overrides."""
     values = MAIL | {"chat_id": 1} | dict.fromkeys(["url", "api_url", "webhook_url"], URL)
-    receiver = {kind: [{name.split("|")[0]: values.get(name, SECRET) for name in names}] for kind, names in check.REQUIRED.items()}
+    receiver = {
+        kind: [{name.split("|")[0]: values.get(name, SECRET) for name in names}]
+        for kind, names in check.REQUIRED.items()
+    }
     receiver["webex_configs"][0]["http_config"] = {"authorization": {"credentials": SECRET}}
     ours = (ROLE / "templates/holdfast.tmpl.j2").read_text().split("{% raw %}")[1].split("{% endraw %}")[0]
     defaults = [name for name in check.DEFINED.findall(ours) if ".default." in name]

@@ -1,4 +1,7 @@
-"""Which addresses are refused, and which connections are tested. tests/cli/test_whole_site.py runs the role against an SSH server."""
+"""Which addresses are refused, and which connections are tested.
+
+tests/cli/test_whole_site.py runs the role against an SSH server.
+"""
 
 import pytest
 from holdfast_ops.hosts import network
@@ -20,7 +23,13 @@ def hosts(**changed):
         name, address = f"h{number}", f"10.0.0.{number}"
         host = {"address": address, "public_address": f"192.0.2.{number}", "private_network": region, "region": region}
         host |= {"ssh_host": name, "ssh_port": 22, "ssh_key": f"key{number}", "edge_port": 5001, "openings": OPENINGS}
-        host |= {"binds_address": True, "interfaces": [address], "firewalled": False, "deployed": False, "isolated": False}
+        host |= {
+            "binds_address": True,
+            "interfaces": [address],
+            "firewalled": False,
+            "deployed": False,
+            "isolated": False,
+        }
         found[name] = host | changed.get(name, {})
     return found
 
@@ -56,7 +65,9 @@ def test_an_invalid_address_is_reported(wrong, named):
 def test_a_public_address_must_present_the_hosts_ssh_key(ssh, edge, named, unverified):
     answers = {f"192.0.2.{n}:{port}": answer for n in (1, 3, 4) for port, answer in ((22, f"key{n}"), (5001, "open"))}
     verdict = network.public_verdict(hosts(), answers | {"192.0.2.2:22": ssh, "192.0.2.2:5001": edge})
-    assert verdict["unverified"] == unverified and [named in problem for problem in verdict["problems"]] == [True] * bool(named)
+    assert verdict["unverified"] == unverified and [named in problem for problem in verdict["problems"]] == [
+        True
+    ] * bool(named)
 
 
 def test_public_addresses_behind_a_jump_host_are_unverified_but_not_refused():
@@ -67,7 +78,9 @@ def test_ports_are_tested_at_the_address_that_the_source_host_uses():
     def targets(source, firewalled=False, **changed):
         return [one["target"] for one in network.ports(hosts(**changed), source, firewalled)]
 
-    assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], "h4 must be skipped: it blocks h1's public address"
+    assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], (
+        "h4 must be skipped: it blocks h1's public address"
+    )
     assert targets("h4") == [[f"192.0.2.{n}", 6379] for n in (1, 2, 3)]
     deployed = {"firewalled": True, "deployed": True}
     assert targets("h1", h2=deployed) == [["10.0.0.3", 6379]]
@@ -87,7 +100,9 @@ def test_ports_are_tested_at_the_address_that_the_source_host_uses():
         (140, 140, 80, False, False, ["warning"]),
     ],
 )
-def test_high_latency_between_zones_blocks_only_a_new_deployment(outbound_ms, return_ms, declared, deployed, may_refuse, expected):
+def test_high_latency_between_zones_blocks_only_a_new_deployment(
+    outbound_ms, return_ms, declared, deployed, may_refuse, expected
+):
     measured = {"h1": {"h2": 1}, "h2": {"h3": outbound_ms}, "h3": {"h2": return_ms}, "h4": {}}
     verdict = network.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
     assert list(verdict) == expected and all("h2 and h3" in text for text in verdict.values())

@@ -1,4 +1,6 @@
-"""The SSH reachability check of the runbooks, including hosts behind a jump host and hosts that throttle this machine."""
+"""The SSH reachability check of the runbooks, including hosts behind a jump host and hosts that throttle this
+machine.
+"""
 
 import json
 import socket

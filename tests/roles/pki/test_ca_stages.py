@@ -1,4 +1,6 @@
-"""CA rotation on the control machine: which CA signs and which are trusted at each stage, and recovery from an interruption."""
+"""CA rotation on the control machine: which CA signs and which are trusted at each stage, and recovery from an
+interruption.
+"""
 
 import json
 import subprocess

@@ -1,4 +1,7 @@
-"""Hosts renew their certificates from the distributors. Role pki sets them up; the programs then run without Ansible."""
+"""Hosts renew their certificates from the distributors.
+
+Role pki sets them up; the programs then run without Ansible.
+"""
 
 import json
 import re
@@ -56,11 +59,24 @@ def gauge_days(host, name: str) -> int:
 
 def signed(fleet: Fleet, host, service: str = "edge", days_ago: float = 0, key_of=None, ca=None, request=None) -> str:
     """Sign a certificate with the role's own code. `request` overrides fields of the host's usual request."""
-    authority = signing.Authority({"ca_file": fleet.place / "ca.pem", "ca_key_file": fleet.place / "ca.key", "ca_passphrase": PASSPHRASE})
+    authority = signing.Authority(
+        {"ca_file": fleet.place / "ca.pem", "ca_key_file": fleet.place / "ca.key", "ca_passphrase": PASSPHRASE}
+    )
     if ca:
         authority.certificate, authority.key = ca.certificate, ca.key
-    key = (key_of or host).certificate(service).public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
-    usual = {"host": host.name, "names": [f"DNS:{host.name}", "IP:127.0.0.1"], "lifetime": 90 * DAY, "public_keys": {service: key}}
+    key = (
+        (key_of or host)
+        .certificate(service)
+        .public_key()
+        .public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
+        .decode()
+    )
+    usual = {
+        "host": host.name,
+        "names": [f"DNS:{host.name}", "IP:127.0.0.1"],
+        "lifetime": 90 * DAY,
+        "public_keys": {service: key},
+    }
     return pem(authority.sign(usual | (request or {}), service, int(time.time() - days_ago * DAY)))
 
 
@@ -69,7 +85,10 @@ def served(port: int, host, client: str = "") -> x509.Certificate:
     context.verify_flags |= ssl.VERIFY_X509_STRICT  # the default since Python 3.13
     if client:
         context.load_cert_chain(host.tls / client / "tls.crt", host.tls / client / "tls.key")
-    with socket.create_connection(("127.0.0.1", port), 10) as plain, context.wrap_socket(plain, server_hostname=host.name) as link:
+    with (
+        socket.create_connection(("127.0.0.1", port), 10) as plain,
+        context.wrap_socket(plain, server_hostname=host.name) as link,
+    ):
         link.sendall(b"PING\r\n" if client else b"GET /none HTTP/1.1\r\nHost: a\r\n\r\n")
         assert link.recv(100).startswith(b"+PONG" if client else b"HTTP/1.1 404")
         return x509.load_der_x509_certificate(link.getpeercert(binary_form=True))
@@ -121,7 +140,9 @@ def test_a_wrong_certificate_is_refused_and_reported(fleet):
     wrong += [{"request": one} for one in ({"names": ["DNS:c1"]}, {"host": "c1"}, {"lifetime": 900 * DAY})]
     for text in [*(signed(fleet, a1, days_ago=-0.5, **one) for one in wrong), "not a certificate"]:
         assert offer(text) == {"mismatch"} and a1.certificate() == before
-    assert offer(signed(fleet, a1, days_ago=-0.5)) == set() and a1.certificate() != before, "control: a valid one is installed"
+    assert offer(signed(fleet, a1, days_ago=-0.5)) == set() and a1.certificate() != before, (
+        "control: a valid one is installed"
+    )
 
 
 @pytest.mark.parametrize(("own", "distributor"), [(0, 31), (-400, 0), (400, 0), (31, -400)])
@@ -149,7 +170,11 @@ def test_services_that_started_with_expired_certificates_recover(fleet):
     b1.distribute()
     assert a1.renew() == set()
     assert served(node, a1, "redis_node") == a1.certificate("redis_node")
-    wait_for("the old worker exits", lambda: "Former worker" in (a1.root / "edge.log").read_text(), logs=[a1.root / "edge.log"])
+    wait_for(
+        "the old worker exits",
+        lambda: "Former worker" in (a1.root / "edge.log").read_text(),
+        logs=[a1.root / "edge.log"],
+    )
     assert served(edge, a1) == a1.certificate()
     assert a1.run("holdfast-certificates-load").stdout == "" and not a1.systemctl.calls, "no service may restart"
 
@@ -169,7 +194,9 @@ def test_a_certificate_with_a_mismatched_key_is_not_installed_for_any_daemon(fle
 
 def test_a_long_host_name_is_truncated_in_the_common_name(fleet):
     name = ".".join(["a-very-long-label-of-a-name"] * 9)
-    certificate = x509.load_pem_x509_certificate(signed(fleet, fleet.hosts[0], request={"host": name, "names": [f"DNS:{name}"]}).encode())
+    certificate = x509.load_pem_x509_certificate(
+        signed(fleet, fleet.hosts[0], request={"host": name, "names": [f"DNS:{name}"]}).encode()
+    )
     assert certificate.subject.rfc4514_string() == f"CN=edge.{name}"[:67]
 
 
@@ -188,7 +215,9 @@ def test_a_later_run_changes_only_what_the_inventory_changed(fleet):
     two = [{"name": host.name, "address": host.address} for host in (a1, b1)]
     play(fleet, "pki/main", pki_hosts=["b1", "c1"], limit="b1,c1", pki_distributors=two)
     on_day(fleet, 31)
-    assert a1.renew() == {"mismatch"} and days_left(a1.certificate()) == 90, "a removed host must get no new certificate"
+    assert a1.renew() == {"mismatch"} and days_left(a1.certificate()) == 90, (
+        "a removed host must get no new certificate"
+    )
     assert c1.renew() == set() and days_left(c1.certificate()) == 120
     assert list(c1.store.iterdir()) == [], "a former distributor must delete its stored certificates"
 
@@ -204,7 +233,11 @@ def test_leaf_and_ca_rotation_both_replace_the_presigned_certificates(fleet):
             play(fleet, "pki/ca_stage", "pki/trust", stage=stage)
         play(fleet, "pki/renew", "pki/supply")
         on_day(fleet, 31)
-        assert a1.renew() == set() and days_left(a1.certificate()) == 120 and a1.certificate().public_key() != before.public_key()
+        assert (
+            a1.renew() == set()
+            and days_left(a1.certificate()) == 120
+            and a1.certificate().public_key() != before.public_key()
+        )
     play(fleet, "pki/ca_stage", "pki/trust", stage="drop")
     on_day(fleet, 61)
     assert a1.renew() == set() and days_left(a1.certificate()) == 150
@@ -221,7 +254,10 @@ def test_no_certificate_outlives_the_ca(tmp_path):
     with fleet.running:
         fleet.hosts[1].distribute()
         a1 = fleet.hosts[0]
-        assert a1.renew() == set() and days_left(a1.certificate()) == gauge_days(a1, "supply_end") == gauge_days(a1, "ca_end") == 40
+        assert (
+            a1.renew() == set()
+            and days_left(a1.certificate()) == gauge_days(a1, "supply_end") == gauge_days(a1, "ca_end") == 40
+        )
 
 
 @pytest.mark.long
@@ -232,7 +268,11 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
     assert a1.renew() == b1.renew() == set()
     edge, node = a1.start_edge(), a1.start_node()
     b1.start_node("--replicaof", "127.0.0.1", str(node))
-    wait_for("the replica is linked", lambda: "master_link_status:up" in b1.redis("info", "replication"), logs=[b1.root / "db_g1.log"])
+    wait_for(
+        "the replica is linked",
+        lambda: "master_link_status:up" in b1.redis("info", "replication"),
+        logs=[b1.root / "db_g1.log"],
+    )
     seen, failures, over = {edge: set(), node: set()}, [], threading.Event()
 
     def connect(port: int, client: str) -> None:
@@ -248,12 +288,18 @@ def test_no_connection_fails_during_four_real_time_renewals(fleet):
     try:
         first = a1.certificate()
         expired = lambda: first.not_valid_after_utc < datetime.now(UTC)  # noqa: E731
-        wait_for("several renewals pass", lambda: a1.renew() or b1.renew() or (expired() and min(map(len, seen.values())) > 4), seconds=120)
+        wait_for(
+            "several renewals pass",
+            lambda: a1.renew() or b1.renew() or (expired() and min(map(len, seen.values())) > 4),
+            seconds=120,
+        )
     finally:
         over.set()
         for client in clients:
             client.join()
     assert failures == [] and min(map(len, seen.values())) > 4
-    assert "sync_full:1\n" in a1.redis("info", "stats") and "sync_partial_ok:0\n" in a1.redis("info", "stats"), "the replica resynced"
+    assert "sync_full:1\n" in a1.redis("info", "stats") and "sync_partial_ok:0\n" in a1.redis("info", "stats"), (
+        "the replica resynced"
+    )
     assert a1.redis("client", "kill", "type", "replica") == "1" and a1.redis("set", "after", "all") == "OK"
     wait_for("the write replicates", lambda: b1.redis("get", "after") == "all", logs=[b1.root / "db_g1.log"])

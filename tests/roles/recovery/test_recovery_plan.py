@@ -36,13 +36,19 @@ def plan(east, west, to="newest", without="", begun_in=""):
         pytest.param(ACTIVE, STANDBY, "east", [], id="the primaries"),
         pytest.param(STANDBY, ACTIVE, "west", [], id="after a failover"),
         pytest.param([backup(epoch=11)] * 3, ACTIVE, "west", [], id="the old region never learned of the failover"),
-        pytest.param([backup(state="fenced", lag=30)] * 3, ACTIVE, "west", [], id="the old region is fenced at the same epoch"),
+        pytest.param(
+            [backup(state="fenced", lag=30)] * 3, ACTIVE, "west", [], id="the old region is fenced at the same epoch"
+        ),
         pytest.param([*ACTIVE[:2], backup(2 * DAY)], STANDBY, "east", ["db_g3"], id="a node was down"),
         pytest.param([*ACTIVE[:2], backup(epoch=9)], STANDBY, "east", ["db_g3"], id="a node missed a failover"),
-        pytest.param([*ACTIVE[:2], backup(state="recovering")], STANDBY, "east", ["db_g3"], id="a node was being repaired"),
+        pytest.param(
+            [*ACTIVE[:2], backup(state="recovering")], STANDBY, "east", ["db_g3"], id="a node was being repaired"
+        ),
         pytest.param([*ACTIVE[:2], backup(state="")], STANDBY, "east", ["db_g3"], id="a node was empty"),
         pytest.param([backup(DAY)] * 3, STANDBY, "west", [], id="only the standby's uploads worked"),
-        pytest.param([backup(DAY)] * 3, [backup(role="slave", lag=2 * DAY)] * 3, "east", [], id="the standby was cut off"),
+        pytest.param(
+            [backup(DAY)] * 3, [backup(role="slave", lag=2 * DAY)] * 3, "east", [], id="the standby was cut off"
+        ),
     ],
 )
 def test_recovery_restores_the_newest_majority_of_backups_at_a_higher_epoch(east, west, region, emptied):
@@ -78,5 +84,7 @@ def test_an_activation_recorded_on_one_host_prevents_a_second_restore():
     begun = plan(ACTIVE, STANDBY)
     hosts = [{"name": "a1", "unused": False, "record": begun}, {"name": "b1", "unused": False, "record": {}}]
     assert FILTERS["recovery_progress"](hosts) == {"plan": {}, "region": "east", "used": ["b1"]}
-    progress = FILTERS["recovery_progress"]([*hosts, {"name": "c1", "unused": False, "record": begun | {"activated": True}}])
+    progress = FILTERS["recovery_progress"](
+        [*hosts, {"name": "c1", "unused": False, "record": begun | {"activated": True}}]
+    )
     assert (progress["plan"]["epoch"], progress["used"]) == (begun["epoch"], [])

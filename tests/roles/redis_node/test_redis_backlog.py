@@ -11,7 +11,9 @@ NAMES = ("maxmemory", "maxmemory-policy", "repl-backlog-size")
 
 def test_a_full_backlog_does_not_reduce_the_memory_for_data(tmp_path):
     given = {"redis_node_maxmemory_bytes": DATA, "__redis_node_backlog_bytes": BACKLOG, "redis_node_maxclients": 100}
-    settings = [line.split() for line in render("redis_node", "redis.conf", **given).splitlines() if line.startswith(NAMES)]
+    settings = [
+        line.split() for line in render("redis_node", "redis.conf", **given).splitlines() if line.startswith(NAMES)
+    ]
     options = [word for name, value in settings for word in (f"--{name}", value)]
     with (
         running_node(tmp_path / "primary", *options) as client,

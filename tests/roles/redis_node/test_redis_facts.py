@@ -48,8 +48,15 @@ def test_decisions_follow_the_node(node, tmp_path, commands, recorded, role, vot
     if recorded is not None:
         (tmp_path / "db/role").write_text(f"{recorded}\n")
     facts = [MODULE.node_facts("db", tmp_path)]
-    assert [redis_nodes.roles(facts, standby)["db"] for standby in (False, True)] == [role or "primary", role or "replica"]
-    assert (redis_nodes.voting(facts), redis_nodes.active_regions(facts), redis_nodes.unused(facts)) == (voting, regions, unused)
+    assert [redis_nodes.roles(facts, standby)["db"] for standby in (False, True)] == [
+        role or "primary",
+        role or "replica",
+    ]
+    assert (redis_nodes.voting(facts), redis_nodes.active_regions(facts), redis_nodes.unused(facts)) == (
+        voting,
+        regions,
+        unused,
+    )
 
 
 def test_only_a_replica_of_another_address_is_repointed(node, tmp_path):
@@ -57,7 +64,12 @@ def test_only_a_replica_of_another_address_is_repointed(node, tmp_path):
     moved = [primary | {"address": "127.0.0.2"}, primary | {"port": 1}]
     assert redis_nodes.moved_primaries([MODULE.node_facts("db", tmp_path)], moved) == []
     node.replicaof("127.0.0.1", port_of(node))
-    assert redis_nodes.moved_primaries([MODULE.node_facts("db", tmp_path)], [primary, *moved, moved[0] | {"name": "other"}]) == moved
+    assert (
+        redis_nodes.moved_primaries(
+            [MODULE.node_facts("db", tmp_path)], [primary, *moved, moved[0] | {"name": "other"}]
+        )
+        == moved
+    )
 
 
 def test_docker_may_be_missing_but_not_broken_or_hung(tmp_path, monkeypatch):
@@ -81,7 +93,11 @@ def test_the_role_sets_its_outputs_in_check_mode(node, tmp_path):
     tasks = [
         {"import_tasks": f"{ROOT}/roles/redis_node/tasks/observe.yml"},
         {"assert": {"that": expected}},
-        {"redis_node_facts": {"names": ["new"], "require_running": True}, "register": "stopped", "failed_when": "'nodes' in stopped"},
+        {
+            "redis_node_facts": {"names": ["new"], "require_running": True},
+            "register": "stopped",
+            "failed_when": "'nodes' in stopped",
+        },
     ]
     block = {"block": tasks, "check_mode": True, "module_defaults": {"redis_node_facts": {"directory": str(tmp_path)}}}
     hosts = {"a": dict.fromkeys(("db", "new"), port_of(node))}

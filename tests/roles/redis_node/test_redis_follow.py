@@ -68,7 +68,9 @@ def test_replicas_sync_one_at_a_time_and_a_timeout_stops_the_run(follower, tmp_p
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         done, synced = follow(follower, tmp_path, closed.getsockname()[1])
-    assert done.returncode != 0 and "after 2 s:" in done.stdout and "master_link_status:down" in done.stdout, done.stdout
+    assert done.returncode != 0 and "after 2 s:" in done.stdout and "master_link_status:down" in done.stdout, (
+        done.stdout
+    )
     assert synced == ["follower"]
 
 

@@ -30,7 +30,11 @@ def role_task(place, name: str, **given: object) -> list[dict]:
     """Tasks that read the existing Compose file and then render the role's template to written.yaml."""
     template = {"src": str(ROOT / f"roles/redis_node/templates/{name}"), "dest": str(place / "written.yaml")}
     return [
-        {"ansible.builtin.command": f"cat {place}/compose.yaml", "register": "__redis_node_compose", "failed_when": False},
+        {
+            "ansible.builtin.command": f"cat {place}/compose.yaml",
+            "register": "__redis_node_compose",
+            "failed_when": False,
+        },
         {"ansible.builtin.template": template, "vars": given},
     ]
 
@@ -40,17 +44,26 @@ def test_the_compose_file_keeps_the_limits_that_the_container_was_created_with(t
         for existing, wanted in (("", ("1.0", f"{2_000_000_000 + MIB}b")), (EXISTING_COMPOSE, ("0.5", "123456789b"))):
             (tmp_path / "compose.yaml").write_text(existing)
             given = VARIABLES | {"__redis_node_hash": "x"}
-            succeeded(run(tmp_path, role_task(tmp_path, "redis_node.yaml.j2"), {"a": {"db_g1": port_of(client)}}, **given))
-            limits = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"]["db_g1"]["deploy"]["resources"]["limits"]
+            succeeded(
+                run(tmp_path, role_task(tmp_path, "redis_node.yaml.j2"), {"a": {"db_g1": port_of(client)}}, **given)
+            )
+            limits = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"]["db_g1"]["deploy"][
+                "resources"
+            ]["limits"]
             assert (limits["cpus"], limits["memory"]) == wanted
 
 
 def test_a_node_that_is_recreated_anyway_gets_the_current_limits(tmp_path):
-    (tmp_path / "compose.yaml").write_text(EXISTING_COMPOSE + EXISTING_COMPOSE.partition("services:")[2].replace("g1", "g2"))
+    (tmp_path / "compose.yaml").write_text(
+        EXISTING_COMPOSE + EXISTING_COMPOSE.partition("services:")[2].replace("g1", "g2")
+    )
     tasks = role_task(tmp_path, "redis_node.yaml.j2", __redis_node_starting=["db_g1"])
     succeeded(run(tmp_path, tasks, {"a": {"db_g1": 1, "db_g2": 2}}, **VARIABLES | {"__redis_node_hash": "x"}))
     services = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"].values()
-    assert [one["deploy"]["resources"]["limits"]["memory"] for one in services] == [f"{2_000_000_000 + MIB}b", "123456789b"]
+    assert [one["deploy"]["resources"]["limits"]["memory"] for one in services] == [
+        f"{2_000_000_000 + MIB}b",
+        "123456789b",
+    ]
 
 
 def test_new_limits_are_applied_to_a_running_node_idempotently(tmp_path):

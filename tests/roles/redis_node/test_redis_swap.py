@@ -67,7 +67,9 @@ def test_the_old_primary_becomes_a_replica_with_a_partial_resync(pair, tmp_path,
 
 
 def test_control_an_old_primary_that_diverged_is_not_demoted(pair, tmp_path):
-    """Demoting diverged primaries would start full resyncs on all nodes at once, just as the new region starts to serve."""
+    """Demoting diverged primaries would start full resyncs on all nodes at once, just as the new region starts to
+    serve.
+    """
     old_primary, new_primary = pair
     play(pair, tmp_path, PROMOTE, planned=False)
     wait_for_an_expiry(old_primary)

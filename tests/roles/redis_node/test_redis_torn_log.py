@@ -23,12 +23,15 @@ class Node:
         self.place, self.data, self.output = place, place / "data", ""
         self.data.mkdir()
         settings = (
-            f"port 0\nunixsocket {place}/s\ndir {self.data}\nappendonly yes\nappendfsync always\naof-timestamp-enabled yes\nsave ''\n"
+            f"port 0\nunixsocket {place}/s\ndir {self.data}\nappendonly yes\nappendfsync always\n"
+            "aof-timestamp-enabled yes\nsave ''\n"
         )
         role = (ROOT / "roles/redis_node/templates/redis.conf.j2").read_text().splitlines()
         settings += "\n".join(line for line in role if line.startswith(("append", "aof-")))
         (place / "redis.conf").write_text(settings + "\n")
-        self.script = GUARD.read_text().replace("/data", str(self.data)).replace("/etc/redis/redis.conf", f"{place}/redis.conf")
+        self.script = (
+            GUARD.read_text().replace("/data", str(self.data)).replace("/etc/redis/redis.conf", f"{place}/redis.conf")
+        )
         server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
         self.script = self.script.replace("exec redis-server", f"exec {server}")
         self.client = redis.Redis(unix_socket_path=f"{place}/s", decode_responses=True, retry=None)
@@ -51,7 +54,9 @@ class Node:
     @property
     def log(self) -> Path:
         """The last incremental AOF file in the manifest."""
-        names = [line.split()[1] for line in (self.data / "appendonlydir/appendonly.aof.manifest").read_text().splitlines()]
+        names = [
+            line.split()[1] for line in (self.data / "appendonlydir/appendonly.aof.manifest").read_text().splitlines()
+        ]
         return self.data / "appendonlydir" / names[-1]
 
 

@@ -30,7 +30,10 @@ def users(**given: str) -> str:
 
 @contextlib.contextmanager
 def running(place, *options):
-    """Start Redis and yield its port. Waits for the port instead of a PING, because the ACL may refuse anonymous clients."""
+    """Start Redis and yield its port.
+
+    Waits for the port instead of a PING, because the ACL may refuse anonymous clients.
+    """
     place.mkdir(exist_ok=True)
     server, port = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server"), free_port()
     command = [server, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(place), "--save", "", *options]
@@ -55,7 +58,9 @@ def accepted(port: int, user: str, *passwords: str) -> list[str]:
     found = []
     for password in passwords:
         try:
-            redis.Redis(port=port, username=user, password=password, retry=None).execute_command("TIME" if user == "service" else "PING")
+            redis.Redis(port=port, username=user, password=password, retry=None).execute_command(
+                "TIME" if user == "service" else "PING"
+            )
             found.append(password)
         except redis.AuthenticationError:
             pass
@@ -64,7 +69,9 @@ def accepted(port: int, user: str, *passwords: str) -> list[str]:
 
 def load(port: int, acl: Path, text: str) -> None:
     acl.write_text(text)
-    redis.Redis(port=port, username="operator", password=OTHER["redis_node_operator_password"]).execute_command("ACL", "LOAD")
+    redis.Redis(port=port, username="operator", password=OTHER["redis_node_operator_password"]).execute_command(
+        "ACL", "LOAD"
+    )
 
 
 def test_both_passwords_work_during_a_rotation_and_only_the_new_one_after(node):
@@ -79,8 +86,13 @@ def test_both_passwords_work_during_a_rotation_and_only_the_new_one_after(node):
 def test_no_user_is_without_a_password_and_each_has_its_own(node):
     port, acl = node
     load(port, acl, users(redis_node_service_password=NEW, redis_node_replica_password_previous=OLD))
-    assert accepted(port, "operator", OLD, NEW, "", OTHER["redis_node_operator_password"]) == [OTHER["redis_node_operator_password"]]
-    assert accepted(port, "replica", OLD, NEW, OTHER["redis_node_replica_password"]) == [OLD, OTHER["redis_node_replica_password"]]
+    assert accepted(port, "operator", OLD, NEW, "", OTHER["redis_node_operator_password"]) == [
+        OTHER["redis_node_operator_password"]
+    ]
+    assert accepted(port, "replica", OLD, NEW, OTHER["redis_node_replica_password"]) == [
+        OLD,
+        OTHER["redis_node_replica_password"],
+    ]
     with pytest.raises(redis.AuthenticationError):
         redis.Redis(port=port, retry=None).execute_command("PING")
 
@@ -91,14 +103,21 @@ def test_reloading_users_reverts_manual_acl_changes(node, tmp_path):
     program = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text())["__redis_node_load_users"]
     tool = shutil.which("redis-cli") or str(ROOT / ".venv/bin/redis-cli")
     password = OTHER["redis_node_operator_password"]
-    write_program(tmp_path / "redis-cli", f'#!/bin/sh\nexec {tool} -p {port} --user operator --pass {password} --no-auth-warning "$@"\n')
+    write_program(
+        tmp_path / "redis-cli",
+        f'#!/bin/sh\nexec {tool} -p {port} --user operator --pass {password} --no-auth-warning "$@"\n',
+    )
 
     def loaded() -> list[str]:
         environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-        return subprocess.run(["sh", "-c", program], env=environment, capture_output=True, text=True, check=True).stdout.split()
+        return subprocess.run(
+            ["sh", "-c", program], env=environment, capture_output=True, text=True, check=True
+        ).stdout.split()
 
     assert loaded() == ["OK"]
-    redis.Redis(port=port, username="operator", password=password).execute_command("ACL", "SETUSER", "service", "resetpass", f">{NEW}")
+    redis.Redis(port=port, username="operator", password=password).execute_command(
+        "ACL", "SETUSER", "service", "resetpass", f">{NEW}"
+    )
     assert accepted(port, "service", OLD) == []
     assert loaded() == ["OK", "changed"]
     assert accepted(port, "service", OLD) == [OLD]
@@ -107,10 +126,29 @@ def test_reloading_users_reverts_manual_acl_changes(node, tmp_path):
 METRICS, BACKUP = "m" * 32, "b" * 32
 ALLOWED = {
     "metrics": ["PING", "INFO", "DBSIZE", "LATENCY LATEST", "LATENCY HISTOGRAM", "SLOWLOG LEN", "MEMORY STATS"],
-    "backup": ["PING", "TIME", "INFO", "SCAN 0", "HMGET cp:x v k", "HGET holdfast:guard state", "GET holdfast:heartbeat", "TYPE cp:x"],
+    "backup": [
+        "PING",
+        "TIME",
+        "INFO",
+        "SCAN 0",
+        "HMGET cp:x v k",
+        "HGET holdfast:guard state",
+        "GET holdfast:heartbeat",
+        "TYPE cp:x",
+    ],
 }
 REFUSED = {
-    "metrics": ["HGET cp:x v", "SCAN 0", "KEYS *", "SLOWLOG GET", "CONFIG GET *", "ACL LIST", "HSET cp:x v 1", "CLIENT LIST", "SHUTDOWN"],
+    "metrics": [
+        "HGET cp:x v",
+        "SCAN 0",
+        "KEYS *",
+        "SLOWLOG GET",
+        "CONFIG GET *",
+        "ACL LIST",
+        "HSET cp:x v 1",
+        "CLIENT LIST",
+        "SHUTDOWN",
+    ],
     "backup": [
         "HSET cp:x v 1",
         "DEL cp:x",
@@ -128,7 +166,11 @@ REFUSED = {
 @pytest.mark.parametrize("user", ["metrics", "backup"])
 def test_the_metrics_and_backup_users_have_only_the_permissions_they_need(node, user):
     port, acl = node
-    given = {"redis_node_service_password": OLD, "redis_node_metrics_password": METRICS, "redis_node_backup_password": BACKUP}
+    given = {
+        "redis_node_service_password": OLD,
+        "redis_node_metrics_password": METRICS,
+        "redis_node_backup_password": BACKUP,
+    }
     load(port, acl, users(**given))
     client = redis.Redis(port=port, username=user, password=given[f"redis_node_{user}_password"], retry=None)
     for command in ALLOWED[user]:
@@ -150,7 +192,9 @@ def follower(node, tmp_path):
     """(replica's port, primary's port, primary's ACL file). The replica authenticates with the old password."""
     primary, acl = node
     load(primary, acl, users(redis_node_service_password=NEW, redis_node_replica_password=OLD))
-    with running(tmp_path / "follower", "--replicaof", f"127.0.0.1 {primary}", "--masteruser", "replica", "--masterauth", OLD) as port:
+    with running(
+        tmp_path / "follower", "--replicaof", f"127.0.0.1 {primary}", "--masteruser", "replica", "--masterauth", OLD
+    ) as port:
         yield port, primary, acl
 
 

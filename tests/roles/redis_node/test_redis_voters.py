@@ -113,9 +113,19 @@ def nodes(tmp_path, monkeypatch):
             processes.append(process)
             port = redis_tasks.port_of(client)
             docker.add({f"exec {name} timeout 3 redis-cli *": redis_cli(port)})
-            made[name] = (redis.Redis(port=port, decode_responses=True), {"name": name, "address": "127.0.0.1", "port": port})
+            made[name] = (
+                redis.Redis(port=port, decode_responses=True),
+                {"name": name, "address": "127.0.0.1", "port": port},
+            )
         for name, (client, _) in made.items():
-            guard = {"state": "member", "region": "east", "node": name, "region_epoch": 1, "membership_epoch": 1, "incarnation": "x"}
+            guard = {
+                "state": "member",
+                "region": "east",
+                "node": name,
+                "region_epoch": 1,
+                "membership_epoch": 1,
+                "incarnation": "x",
+            }
             client.hset("holdfast:guard", mapping=guard | {"confirmed": client.info("server")["run_id"]})
         yield made
     finally:
@@ -155,7 +165,9 @@ def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
     client = nodes["db_g2"][0]
     right = client.hget("holdfast:guard", "confirmed")
     client.hset("holdfast:guard", "confirmed", EARLIER)
-    later = subprocess.Popen(["sh", "-c", f"sleep 1.5; redis-cli -p {nodes['db_g2'][1]['port']} hset holdfast:guard confirmed {right}"])
+    later = subprocess.Popen(
+        ["sh", "-c", f"sleep 1.5; redis-cli -p {nodes['db_g2'][1]['port']} hset holdfast:guard confirmed {right}"]
+    )
     assert sorted(run(nodes, seconds=20.0)["voting"]) == ["db_g2", "db_g3"]
     assert later.wait() == 0
 
@@ -169,7 +181,10 @@ def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs
     client.hset("holdfast:guard", "verifier", f"{run_id} someone {10**14}")
     with ThreadPoolExecutor(1) as pool:
         result = pool.submit(run, nodes, 1.0)
-        wait_for("the module keeps polling", lambda: result.done() or client.info("commandstats")["cmdstat_eval"]["calls"] >= 5)
+        wait_for(
+            "the module keeps polling",
+            lambda: result.done() or client.info("commandstats")["cmdstat_eval"]["calls"] >= 5,
+        )
         waited = not result.done()
         client.pipeline().hset("holdfast:guard", "verified", run_id).hdel("holdfast:guard", "verifier").execute()
     assert waited and sorted(result.result()["voting"]) == ["db_g2", "db_g3"]
@@ -177,9 +192,15 @@ def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs
 
 def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
     quick = {"module_defaults": {"redis_node_voters": {"seconds": 1}}}
-    play = {"tasks": [{"ansible.builtin.include_role": {"name": "redis_node", "tasks_from": "majority", "apply": quick}}]}
+    play = {
+        "tasks": [{"ansible.builtin.include_role": {"name": "redis_node", "tasks_from": "majority", "apply": quick}}]
+    }
     entries = [one for _, one in nodes.values()]
-    play["tasks"][0]["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
+    play["tasks"][0]["vars"] = {
+        "node": entries[0],
+        "__redis_node_others": entries[1:],
+        "redis_node_other_region": [{"name": "db_g1"}],
+    }
 
     def start(running="the container"):
         done = run_play(tmp_path, play, RUNNING=running)
@@ -189,5 +210,7 @@ def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, t
     assert code == 0, output
     nodes["db_g3"][0].hset("holdfast:guard", "state", "recovering")
     code, output = start()
-    assert code != 0 and "db_g1 was not restarted" in output and "db_g3 does not vote: it is recovering" in output, output
+    assert code != 0 and "db_g1 was not restarted" in output and "db_g3 does not vote: it is recovering" in output, (
+        output
+    )
     assert start(running="")[0] == 0

@@ -11,7 +11,12 @@ from tests.support.containers import LIST_RUNNING
 from tests.support.runs import Runs
 from tests.support.stubs import Reply, Stub
 
-EXPORT = [{"class": "safe"}, *[{"class": "safe", "drill": True}] * 6, {"class": "conflict"}, {"found": {"cp": {"safe": 1, "conflict": 1}}}]
+EXPORT = [
+    {"class": "safe"},
+    *[{"class": "safe", "drill": True}] * 6,
+    {"class": "conflict"},
+    {"found": {"cp": {"safe": 1, "conflict": 1}}},
+]
 REPLAYED = {"replayed": 4, "already": 1, "changed": 2, "changed_keys": ["a\u202e", "{{ b }}"], "left": {"conflict": 1}}
 RUNBOOK = """
 - name: 1 Open

@@ -1,4 +1,7 @@
-"""A handover either completes, is rolled back, or reports that the region is still fenced. Real tasks, with a fake `docker`."""
+"""A handover either completes, is rolled back, or reports that the region is still fenced.
+
+Real tasks, with a fake `docker`.
+"""
 
 import json
 import shutil
@@ -18,11 +21,15 @@ PATTERNS = {
     "fence by run": "compose run * region fence *",
 }
 FENCED = Reply('{"epoch": 7}')
-LATE = Reply('{"epoch": 7}', stderr="holdfast region: fenced, but not shown within 10 s by the other region's db_g2", code=3)
+LATE = Reply(
+    '{"epoch": 7}', stderr="holdfast region: fenced, but not shown within 10 s by the other region's db_g2", code=3
+)
 OPEN = Reply("{}")
 NO_SERVICE = Reply(stderr="Error response from daemon: container app_cp_1 is not running", code=1)
 REFUSED = Reply(
-    "{}", stderr="holdfast region: only no node of the other region shows that it was not promoted; nothing was changed", code=6
+    "{}",
+    stderr="holdfast region: only no node of the other region shows that it was not promoted; nothing was changed",
+    code=6,
 )
 
 
@@ -44,7 +51,13 @@ def hand_over(place, monkeypatch, peers=(REPLICA, REPLICA), entry="hand_over", f
     docker.add({PATTERNS[name.replace("_", " ")]: answer for name, answer in answers.items()})
     monkeypatch.setenv("PATH", str(place), prepend=":")
     task = {"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}, "name": "Hand over"}
-    given = {"region": "east", "region_other": "west", "region_epoch": 7, "region_reason": "a planned move", "region_nodes": []}
+    given = {
+        "region": "east",
+        "region_other": "west",
+        "region_epoch": 7,
+        "region_reason": "a planned move",
+        "region_nodes": [],
+    }
     given |= {"region_export_file": str(place / "export")}
     after = {"name": "Go on", "ansible.builtin.debug": {"msg": "WENT ON"}}
     play = {"hosts": "zones", "any_errors_fatal": True, "vars": given, "tasks": [task, after]}
@@ -60,7 +73,9 @@ def test_the_handover_succeeds_once_the_fence_has_replicated(tmp_path, monkeypat
 
 
 @pytest.mark.parametrize(
-    "peer", [{"reachable": False, "reason": "timeout"}, REPLICA | {"link": "down"}], ids=["behind-a-firewall", "link-down"]
+    "peer",
+    [{"reachable": False, "reason": "timeout"}, REPLICA | {"link": "down"}],
+    ids=["behind-a-firewall", "link-down"],
 )
 def test_nothing_is_fenced_while_a_replica_is_unreachable_or_disconnected(tmp_path, monkeypatch, peer):
     """Connectivity may be asymmetric: the other region could still reach this one."""
@@ -72,7 +87,9 @@ def test_nothing_is_fenced_while_a_replica_is_unreachable_or_disconnected(tmp_pa
 def test_the_fence_is_lifted_if_it_does_not_replicate_in_time(tmp_path, monkeypatch):
     code, commands, output = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=OPEN)
     assert code != 0 and commands == ["fence", "fence", "unfence"], output
-    assert "not shown within 10 s by the other region's db_g2 Nothing was switched, and east is serving again." in output
+    assert (
+        "not shown within 10 s by the other region's db_g2 Nothing was switched, and east is serving again." in output
+    )
 
 
 def test_a_node_that_does_not_vote_after_the_rollback_is_reported(tmp_path, monkeypatch):
@@ -89,7 +106,9 @@ def test_a_failed_unfence_reports_that_the_region_refuses_clients(tmp_path, monk
 
 
 @pytest.mark.parametrize(
-    "answer", [Reply(stderr="holdfast: unrecognized arguments: --copies 10", code=2), REFUSED], ids=["old service", "refused"]
+    "answer",
+    [Reply(stderr="holdfast: unrecognized arguments: --copies 10", code=2), REFUSED],
+    ids=["old service", "refused"],
 )
 def test_a_rejected_fence_needs_no_rollback(tmp_path, monkeypatch, answer):
     code, commands, output = hand_over(tmp_path, monkeypatch, fence=answer)

@@ -35,7 +35,11 @@ def docker(tmp_path, monkeypatch):
 def test_the_first_working_container_is_used(docker, running, first, used):
     docker(running, first)
     result = module.holdfast(["region", "--reason=$HOME 'x'"])
-    assert result["rc"] == 0 and result["stdout"].startswith(used) and result["stdout"].endswith("region --reason=$HOME 'x'")
+    assert (
+        result["rc"] == 0
+        and result["stdout"].startswith(used)
+        and result["stdout"].endswith("region --reason=$HOME 'x'")
+    )
 
 
 def test_a_stopped_backup_container_is_replaced_by_a_temporary_one(docker):

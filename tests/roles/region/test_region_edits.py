@@ -1,4 +1,7 @@
-"""Inventory edits that would change the quorum, and so risk acknowledged writes, are refused. Uses real tasks and Redis nodes."""
+"""Inventory edits that would change the quorum, and so risk acknowledged writes, are refused.
+
+Uses real tasks and Redis nodes.
+"""
 
 import json
 import os
@@ -44,7 +47,14 @@ class Hosts:
             (place / host).mkdir()
             process, client = node(place / host / "data")
             self.running.append(process)
-            guard = {"state": "member", "region": "east", "node": name, "region_epoch": 1, "membership_epoch": 1, "nodes": ",".join(names)}
+            guard = {
+                "state": "member",
+                "region": "east",
+                "node": name,
+                "region_epoch": 1,
+                "membership_epoch": 1,
+                "nodes": ",".join(names),
+            }
             client.hset("holdfast:guard", mapping=guard | {"confirmed": client.info("server")["run_id"]})
             self.ports[name], self.containers[host] = port_of(client), f"app_cp_1\n{name}"
             self.serves_with(host, names)
@@ -64,7 +74,9 @@ class Hosts:
         local["region_nodes"] = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
         play = json.dumps(PLAY).replace("recorded", tasks)
         path = f"{self.place}:{os.environ['PATH']}"
-        done = run_play(self.place, play, *arguments, hosts=dict.fromkeys("abcde"[: len(names)]), variables=local, PATH=path)
+        done = run_play(
+            self.place, play, *arguments, hosts=dict.fromkeys("abcde"[: len(names)]), variables=local, PATH=path
+        )
         output = " ".join((done.stdout + done.stderr).split())
         assert ("Touch a host" in output) == (done.returncode == 0), output
         return done.returncode == 0, output
@@ -86,7 +98,10 @@ def deployed(tmp_path):
 def test_adding_zones_is_refused_before_any_change(deployed):
     hosts = deployed(THREE)
     passed, output = hosts.site(FIVE)
-    assert not passed and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in output, output
+    assert (
+        not passed
+        and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in output
+    ), output
     assert hosts.site(THREE[::-1][1:] + THREE[2:])[0] is False, "swapping the first two zones must be refused too"
     assert hosts.site(THREE)[0]
 
@@ -103,9 +118,14 @@ def test_removing_zones_is_refused_even_with_nodes_down_or_with_check_and_limit(
 def test_an_edit_is_detected_from_the_settings_if_guards_have_no_node_list(deployed):
     hosts = deployed(THREE)
     for port in hosts.ports.values():
-        subprocess.run(["redis-cli", "-p", str(port), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True)
+        subprocess.run(
+            ["redis-cli", "-p", str(port), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True
+        )
     passed, output = hosts.site(FIVE)
-    assert not passed and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in output, output
+    assert (
+        not passed
+        and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in output
+    ), output
     assert hosts.site(THREE)[0]
 
 
@@ -136,7 +156,8 @@ def test_settings_are_read_from_the_compose_file_if_the_container_is_gone(tmp_pa
     monkeypatch.setenv("PATH", str(tmp_path))
     assert module.settings(str(tmp_path / "app.yaml")) == {}
     (tmp_path / "app.yaml").write_text(
-        "x-settings: &settings\n  REGION: east\n  NODES: db_g1=192.0.2.1:6379,db_g2=192.0.2.2:6379\n\n  LOCAL_NODE: db_g1\n"
+        "x-settings: &settings\n  REGION: east\n  NODES: db_g1=192.0.2.1:6379,db_g2=192.0.2.2:6379\n\n"
+        "  LOCAL_NODE: db_g1\n"
     )
     held = module.settings(str(tmp_path / "app.yaml"))
     assert (held["REGION"], module.names(held["NODES"])) == ("east", ["db_g1", "db_g2"])
@@ -149,7 +170,10 @@ def edits(*hosts, names=THREE, others=THREE):
     """Return the refusals for an inventory with the nodes `names` on hosts a, b, ..., given each host's report."""
     nodes = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
     return edits_filters.region_edits(
-        {h: {"region": "east", "nodes": nodes, "others": others, "said": s} for h, s in zip("abcde", hosts, strict=False)}
+        {
+            h: {"region": "east", "nodes": nodes, "others": others, "said": s}
+            for h, s in zip("abcde", hosts, strict=False)
+        }
     )
 
 
@@ -158,12 +182,21 @@ def report(*names, guards=None, **more):
 
 
 def guard(**more):
-    return {"state": "member", "region": "east", "region_epoch": 1, "membership_epoch": 1, "nodes": list(THREE), "confirmed": True} | more
+    return {
+        "state": "member",
+        "region": "east",
+        "region_epoch": 1,
+        "membership_epoch": 1,
+        "nodes": list(THREE),
+        "confirmed": True,
+    } | more
 
 
 def test_without_guard_records_the_majority_of_hosts_decides_the_node_list():
     three, five = report(*THREE), report(*FIVE)
-    assert edits(five, five, three, five, five, names=FIVE) == [], "one host with an outdated node list must be outvoted"
+    assert edits(five, five, three, five, five, names=FIVE) == [], (
+        "one host with an outdated node list must be outvoted"
+    )
     [refusal] = edits(five, five, three)
     assert "leaves out db_g4, db_g5" in refusal
     assert edits(report(), report(), report()) == []
@@ -177,7 +210,10 @@ def test_editing_the_node_list_suggests_change_zones_and_a_running_zone_change_b
 
 
 def test_the_highest_membership_epoch_wins():
-    old, new = report(*FIVE, guards={"db_g1": guard(nodes=list(FIVE))}), report(*FIVE, guards={"db_g2": guard(membership_epoch=2)})
+    old, new = (
+        report(*FIVE, guards={"db_g1": guard(nodes=list(FIVE))}),
+        report(*FIVE, guards={"db_g2": guard(membership_epoch=2)}),
+    )
     assert edits(old, new) == []
     assert len(edits(old, new, names=FIVE)) == 1
 
@@ -192,12 +228,18 @@ def test_moving_a_host_or_a_node_is_refused():
 def test_the_other_region_can_be_removed_only_while_this_one_is_active():
     serves = report(*THREE, guards={"db_g1": guard()})
     assert edits(serves, others=[]) == []
-    second, healed = report(*THREE, guards={"db_g2": guard()}), report(*THREE, guards={"db_g3": guard(state="recovering")})
+    second, healed = (
+        report(*THREE, guards={"db_g2": guard()}),
+        report(*THREE, guards={"db_g3": guard(state="recovering")}),
+    )
     assert edits(serves, second, healed, others=[]) == [], "a region with a voting majority must count as active"
     assert len(edits(serves, report(*THREE), healed, others=[])) == 1
     for one in (
         report(*THREE),
-        *(report(*THREE, guards={"db_g1": guard(**more)}) for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})),
+        *(
+            report(*THREE, guards={"db_g1": guard(**more)})
+            for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})
+        ),
     ):
         [refusal] = edits(one, others=[])
         assert "only the region east" in refusal

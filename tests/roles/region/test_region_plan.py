@@ -65,7 +65,9 @@ def advice(result):
     return {name: value.split(",") if name == "without" else float(value) for name, value in suggested.items()}
 
 
-@pytest.mark.parametrize(("options", "refused"), [({}, True), ({"accept_data_loss": 400}, True), ({"accept_data_loss": 600}, False)])
+@pytest.mark.parametrize(
+    ("options", "refused"), [({}, True), ({"accept_data_loss": 400}, True), ({"accept_data_loss": 600}, False)]
+)
 def test_lag_beyond_the_rpo_needs_a_large_enough_accept_data_loss(options, refused):
     assert bool(plan(status([replica(), replica(500.0), replica(900.0)]), **options)["refusals"]) is refused
 
@@ -78,7 +80,10 @@ def test_one_dead_primary_does_not_block_a_failover_but_its_ap_data_loss_is_show
 
 @pytest.mark.parametrize("count", [1, 2, 3, 4, 5])
 def test_the_reported_lag_is_the_age_of_the_oldest_quorum_write_that_could_be_lost(count):
-    """Checked by brute force. A write survives if a node in its quorum has a usable replica that is newer than the write."""
+    """Checked by brute force.
+
+    A write survives if a node in its quorum has a usable replica that is newer than the write.
+    """
     kinds = {"good": {}, "without": {}, "repairing": {"state": "recovering"}}
     for chosen in itertools.product(kinds, repeat=count):
         without = [f"db_g{number}" for number, kind in enumerate(chosen, 1) if kind == "without"]
@@ -87,7 +92,9 @@ def test_the_reported_lag_is_the_age_of_the_oldest_quorum_write_that_could_be_lo
         lags = [float(7 * number % 11) for number in range(count)]
         held = [lag if kind == "good" else float("inf") for lag, kind in zip(lags, chosen, strict=True)]
         oldest = max(min(majority) for majority in itertools.combinations(held, count // 2 + 1))
-        result = plan(status([replica(lag, **kinds[kind]) for lag, kind in zip(lags, chosen, strict=True)]), without=without)
+        result = plan(
+            status([replica(lag, **kinds[kind]) for lag, kind in zip(lags, chosen, strict=True)]), without=without
+        )
         assert result["lag_seconds"] == (None if oldest == float("inf") else oldest), chosen
         assert bool(result["refusals"]) == (oldest == float("inf")), chosen
 
@@ -170,7 +177,10 @@ def test_an_excluded_node_may_be_unreachable():
 
 def test_a_switchover_needs_every_replication_link():
     assert plan(status([replica(), replica(link="down"), replica()]))["refusals"] == []
-    assert "db_g2 in west is not replicating" in plan(status([replica(), replica(link="down"), replica()]), planned=True)["refusals"][0]
+    assert (
+        "db_g2 in west is not replicating"
+        in plan(status([replica(), replica(link="down"), replica()]), planned=True)["refusals"][0]
+    )
 
 
 @pytest.mark.parametrize(
@@ -197,7 +207,10 @@ def test_a_switchover_needs_the_source_region_to_be_the_only_active_one():
     ("nodes", "peers"),
     [
         ([primary("west", 4, "fenced")] * 3, [replica(region="west", region_epoch=4, state="fenced")] * 3),
-        ([primary("west", 4, "fenced")] * 3, [primary("east", 4, "recovering"), replica(region="west"), replica(region="west")]),
+        (
+            [primary("west", 4, "fenced")] * 3,
+            [primary("east", 4, "recovering"), replica(region="west"), replica(region="west")],
+        ),
     ],
 )
 def test_an_interrupted_switchover_can_be_resumed(nodes, peers):
@@ -236,12 +249,19 @@ def test_the_epoch_of_a_fence_lifted_on_a_majority_is_not_reused():
 
 @pytest.mark.parametrize(
     "peers",
-    [[UNREACHABLE] * 3, [primary(), primary(state="recovering"), UNREACHABLE], [UNREACHABLE, primary(state="recovering"), UNREACHABLE]],
+    [
+        [UNREACHABLE] * 3,
+        [primary(), primary(state="recovering"), UNREACHABLE],
+        [UNREACHABLE, primary(state="recovering"), UNREACHABLE],
+    ],
 )
 def test_a_node_under_repair_is_not_mistaken_for_an_interrupted_promotion(peers):
     """Otherwise the plan would reuse the old region's epoch, which promotion refuses."""
     healed = replica(state="recovering")
-    for nodes in ([replica(), healed, replica()], [healed, replica(None, link="down", region=None, state=None), UNREACHABLE]):
+    for nodes in (
+        [replica(), healed, replica()],
+        [healed, replica(None, link="down", region=None, state=None), UNREACHABLE],
+    ):
         result = plan(status(nodes, peers), without=["db_g2", "db_g3"])
         assert result["epoch"] > 3, result
 

@@ -12,8 +12,18 @@ UNFINISHED = {"run": "r2", "to": TO, "undo": "", "fence": 6, "ended": False}
 UNDO = {"run": "r3", "to": "", "undo": "r1", "fence": 6, "ended": True}
 
 
-def node(state: str = "member", role: str = "primary", region: str = "east", epoch: int = 5, **more: Any) -> dict[str, Any]:
-    return {"reachable": True, "role": role, "state": state, "region": region, "region_epoch": epoch, "link": "-", **more}
+def node(
+    state: str = "member", role: str = "primary", region: str = "east", epoch: int = 5, **more: Any
+) -> dict[str, Any]:
+    return {
+        "reachable": True,
+        "role": role,
+        "state": state,
+        "region": region,
+        "region_epoch": epoch,
+        "link": "-",
+        **more,
+    }
 
 
 NODES = {name: node() for name in ("a", "b", "c")}
@@ -22,7 +32,12 @@ ONE_UNREACHABLE = STATUS | {"nodes": NODES | {"c": {"reachable": False}}}
 
 
 def plan(
-    records: list[dict[str, Any]], status: dict[str, Any] = STATUS, to: str = TO, undo: str = "", without: str = "", abandon: str = ""
+    records: list[dict[str, Any]],
+    status: dict[str, Any] = STATUS,
+    to: str = TO,
+    undo: str = "",
+    without: str = "",
+    abandon: str = "",
 ) -> dict[str, Any]:
     result: dict[str, Any] = filters.restore_region_plan(records, status, "mine", to, undo, list(without), abandon)
     return result
@@ -31,7 +46,11 @@ def plan(
 def status(epoch: int, *states: str, peers: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
     """The status of a region whose nodes a, b and c have these states at `epoch`."""
     nodes = {name: node(state, epoch=epoch, **more) for name, state in zip("abc", states, strict=True)}
-    return STATUS | {"epoch": max([epoch, *[p["region_epoch"] for p in (peers or {}).values()]]), "nodes": nodes, "peers": peers or {}}
+    return STATUS | {
+        "epoch": max([epoch, *[p["region_epoch"] for p in (peers or {}).values()]]),
+        "nodes": nodes,
+        "peers": peers or {},
+    }
 
 
 FENCED = status(6, "fenced", "fenced", "fenced")
@@ -39,7 +58,13 @@ FENCED = status(6, "fenced", "fenced", "fenced")
 
 def test_a_new_restore_gets_epochs_above_every_one_seen() -> None:
     result = plan([ENDED])
-    assert (result["refusals"], result["run"], result["fence"], result["adopt"], result["begun"]) == ([], "mine", 6, 7, False)
+    assert (result["refusals"], result["run"], result["fence"], result["adopt"], result["begun"]) == (
+        [],
+        "mine",
+        6,
+        7,
+        False,
+    )
     assert any(TO in line and "LOST" in line for line in result["lines"])
     assert any("undo=mine" in line for line in result["lines"])
 
@@ -48,7 +73,13 @@ def test_an_interrupted_restore_resumes_with_its_own_epochs_and_name() -> None:
     unreachable = STATUS | {"epoch": 6, "nodes": {name: {"reachable": False} for name in NODES}}
     for now in (FENCED, unreachable):
         result = plan([ENDED, UNFINISHED], now)
-        assert (result["refusals"], result["run"], result["fence"], result["adopt"], result["begun"]) == ([], "r2", 6, 7, True)
+        assert (result["refusals"], result["run"], result["fence"], result["adopt"], result["begun"]) == (
+            [],
+            "r2",
+            6,
+            7,
+            True,
+        )
         assert not result["adopted"]
 
 
@@ -72,9 +103,13 @@ def test_no_more_data_is_swapped_once_a_node_votes_at_the_new_epoch(without: str
     assert (half["adopted"], half["serves"], half["voting"]) == (True, False, False)
     for third in ("recovering", "promoted"):
         promoted = plan([begun], status(7, "promoted", "promoted", third, history=7), without=without)
-        assert (promoted["adopted"], promoted["serves"]) == (True, False), "the region cannot serve until a node is a member"
+        assert (promoted["adopted"], promoted["serves"]) == (True, False), (
+            "the region cannot serve until a node is a member"
+        )
     other = plan([begun], status(7, "member", "member", "member", history=7), to="2026-05-01T10:15:00Z")
-    assert (other["refusals"], other["run"], other["fence"]) == ([], "mine", 8), "the earlier run must count as finished"
+    assert (other["refusals"], other["run"], other["fence"]) == ([], "mine", 8), (
+        "the earlier run must count as finished"
+    )
 
 
 @pytest.mark.parametrize("history", [{}, {"history": 5}])
@@ -82,7 +117,13 @@ def test_nodes_voting_at_the_planned_epoch_do_not_prove_that_the_restore_finishe
     """The restore's fence was lifted. Then an aborted switchover took the epoch that the restore had planned to use."""
     now = status(7, *["member"] * 3, **history)
     result = plan([UNFINISHED], now)
-    assert (result["refusals"], result["run"], result["adopted"], result["serves"], result["voting"]) == ([], "r2", False, False, True)
+    assert (result["refusals"], result["run"], result["adopted"], result["serves"], result["voting"]) == (
+        [],
+        "r2",
+        False,
+        False,
+        True,
+    )
     assert (result["fence"], result["adopt"]) == (8, 9)
     assert "restore all its nodes" in result["lines"][0]
     assert "Run r2 started" in plan([UNFINISHED], now, to="2026-05-01T10:15:00Z")["refusals"][0]
@@ -92,9 +133,15 @@ def test_nodes_voting_at_the_planned_epoch_do_not_prove_that_the_restore_finishe
 def test_a_run_is_finished_if_any_host_recorded_its_end_or_it_was_superseded() -> None:
     for records, now in {
         "one host was away": ([UNFINISHED, UNFINISHED | {"ended": True}], FENCED),
-        "the other region took over": ([UNFINISHED], status(6, *["fenced"] * 3, peers={"a": node("promoted", region="west", epoch=6)})),
+        "the other region took over": (
+            [UNFINISHED],
+            status(6, *["fenced"] * 3, peers={"a": node("promoted", region="west", epoch=6)}),
+        ),
         "its nodes follow the other one": ([UNFINISHED], status(9, *["member"] * 3, role="replica", region="west")),
-        "they follow it while it is being restored": ([UNFINISHED], status(9, *["fenced"] * 3, role="replica", region="west")),
+        "they follow it while it is being restored": (
+            [UNFINISHED],
+            status(9, *["fenced"] * 3, role="replica", region="west"),
+        ),
         "it serves under a later epoch": ([UNFINISHED], status(8, *["member"] * 3)),
     }.values():
         assert filters.restore_region_unfinished(records, now) == {}, now
@@ -115,7 +162,13 @@ def test_a_resumed_run_may_exclude_more_nodes_but_not_fewer() -> None:
 
 def test_a_restore_can_be_abandoned_until_nodes_vote_with_the_restored_data() -> None:
     result = plan([UNFINISHED], FENCED, to="", abandon="r2")
-    assert (result["refusals"], result["run"], result["abandon"], result["fence"], result["followers"]) == ([], "r2", "r2", 6, [])
+    assert (result["refusals"], result["run"], result["abandon"], result["fence"], result["followers"]) == (
+        [],
+        "r2",
+        "r2",
+        6,
+        [],
+    )
     assert "lift its fence" in result["lines"][0]
     half = plan([UNFINISHED], status(6, "member", "fenced", "fenced"), to="", abandon="r2")
     assert (half["voting"], half["fence"]) == (True, 6), "the epoch of the remaining fences must be used"
@@ -141,9 +194,15 @@ def test_undo_knows_the_epoch_at_which_the_saved_data_was_fenced() -> None:
         ({"records": [UNFINISHED, ENDED], "to": "", "undo": "r1"}, "Run r2 started"),
         ({"records": [ENDED], "to": "", "undo": "r9"}, "no such restore is recorded. Recorded: r1"),
         ({"records": [ENDED, UNDO], "to": "", "undo": "r1"}, "already rolled back r1.*-e undo=r3"),
-        ({"records": [], "status": STATUS | {"nodes": NODES | {"c": node(epoch=4)}}}, "older region epoch.*-e without=c"),
+        (
+            {"records": [], "status": STATUS | {"nodes": NODES | {"c": node(epoch=4)}}},
+            "older region epoch.*-e without=c",
+        ),
         ({"records": [], "status": ONE_UNREACHABLE}, "c is unreachable.*-e without=c"),
-        ({"records": [], "status": STATUS | {"peers": {name: {"reachable": False} for name in "abc"}}}, "0 of 3 nodes.*accept_unseen=east"),
+        (
+            {"records": [], "status": STATUS | {"peers": {name: {"reachable": False} for name in "abc"}}},
+            "0 of 3 nodes.*accept_unseen=east",
+        ),
         ({"records": [], "without": "bc"}, "no quorum"),
         ({"records": [], "status": STATUS | {"epoch": 0}}, "epoch is unknown"),
     ],
@@ -170,16 +229,26 @@ def test_an_unreachable_standby_needs_accept_unseen() -> None:
 
 def test_a_region_is_active_only_if_its_nodes_are_voting_primaries_with_its_own_guards() -> None:
     assert filters.region_has_quorum(STATUS)
-    for state, role, region in (("fenced", "primary", "east"), ("member", "replica", "east"), ("member", "primary", "west")):
+    for state, role, region in (
+        ("fenced", "primary", "east"),
+        ("member", "replica", "east"),
+        ("member", "primary", "west"),
+    ):
         assert not filters.region_has_quorum(STATUS | {"nodes": {name: node(state, role, region) for name in NODES}})
 
 
 def test_the_standby_has_caught_up_when_every_replica_has_the_new_epoch() -> None:
     replicas = {name: node("promoted", "replica", epoch=7, link="up") for name in NODES}
     assert filters.restore_region_followed({"peers": replicas}, 7, ["a", "b", "c"])
-    for wrong in (node("fenced", "replica", epoch=6, link="up"), node("promoted", "replica", epoch=7, link="down"), {"reachable": False}):
+    for wrong in (
+        node("fenced", "replica", epoch=6, link="up"),
+        node("promoted", "replica", epoch=7, link="down"),
+        {"reachable": False},
+    ):
         assert not filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b", "c"])
-        assert filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b"]), "unlisted replicas must be ignored"
+        assert filters.restore_region_followed({"peers": replicas | {"c": wrong}}, 7, ["a", "b"]), (
+            "unlisted replicas must be ignored"
+        )
 
 
 def test_only_replicas_connected_at_the_start_are_awaited() -> None:

@@ -12,7 +12,10 @@ from holdfast_ops.vault.file import Vault
 from holdfast_ops.vault.keys import Key
 
 VARIABLES = [name for names in rotation.KINDS.values() for name in names]
-NAMES = {name: f"vault_{name}" for name in [*VARIABLES, *(f"{name}_previous" for name in rotation.OVERLAPPING), "app_api_tokens"]}
+NAMES = {
+    name: f"vault_{name}"
+    for name in [*VARIABLES, *(f"{name}_previous" for name in rotation.OVERLAPPING), "app_api_tokens"]
+}
 
 
 def entry(name: str, token: str) -> dict[str, str]:
@@ -37,7 +40,9 @@ def place(request, tmp_path):
             (tmp_path / "store" / file).write_text(json.dumps(old[name]) if file.endswith(".json") else old[name])
         return lambda: rotation.Directory(tmp_path / "store", names), tokens
     vault, keys = tmp_path / "vault.yml", [Key(b"a password for one test")]
-    Vault(vault, keys).write(yaml.safe_dump({NAMES[name]: value for name, value in old.items()} | {"vault_mine": "my own"}))
+    Vault(vault, keys).write(
+        yaml.safe_dump({NAMES[name]: value for name, value in old.items()} | {"vault_mine": "my own"})
+    )
     return lambda: rotation.VaultStore(Vault(vault, keys), NAMES), tokens
 
 
@@ -59,15 +64,20 @@ def test_the_accept_use_and_drop_stages_rotate_every_secret(place):
         assert (second[name], second[f"{name}_previous"]) == (first[f"{name}_previous"], f"old-{name}")
     assert len(second["registry_password"]) == 48
     assert (
-        second["app_api_tokens"][0] == entry("read", (tokens / "read").read_text()) and second["app_api_tokens"] == first["app_api_tokens"]
+        second["app_api_tokens"][0] == entry("read", (tokens / "read").read_text())
+        and second["app_api_tokens"] == first["app_api_tokens"]
     )
     assert all((tokens / name).stat().st_mode & 0o077 == 0 for name in ("read", "write"))
     act(place, "reached")
     dropped = act(place, "drop")
     third = dropped["given"]
     assert [entry["name"] for entry in third["app_api_tokens"]] == ["read", "write"]
-    assert {third[f"{name}_previous"] for name in rotation.OVERLAPPING} == {""} and third["app_secret_key"] == second["app_secret_key"]
-    assert dropped["retired"]["registry_password"] == "old-registry_password" and dropped["retired"]["tokens"] == {"read": "old-token"}
+    assert {third[f"{name}_previous"] for name in rotation.OVERLAPPING} == {""} and third["app_secret_key"] == second[
+        "app_secret_key"
+    ]
+    assert dropped["retired"]["registry_password"] == "old-registry_password" and dropped["retired"]["tokens"] == {
+        "read": "old-token"
+    }
     last = act(place, "over")
     assert last["given"] == third and last["stage"] == "" and last["retired"] == {"tokens": {}}
     assert act(place, "read", "use")["given"] == third
@@ -96,7 +106,9 @@ def test_stages_out_of_order_are_refused_and_the_next_one_is_suggested(place):
         if state:
             act(place, state)
         results = [act(place, "read", wanted) for wanted in rotation.STAGES]
-        seen[f"{state}{len(seen)}"] = [" ".join(answer["steps"]) or f"-> {answer['wrong'].rpartition('=')[2]}" for answer in results]
+        seen[f"{state}{len(seen)}"] = [
+            " ".join(answer["steps"]) or f"-> {answer['wrong'].rpartition('=')[2]}" for answer in results
+        ]
     assert list(seen.values()) == [
         ["accept", "accept use", "-> use first."],
         ["accept", "accept use", "-> use first."],
@@ -151,7 +163,9 @@ def test_a_kill_between_two_writes_leaves_a_consistent_stage(place, survives, mo
     after = act(place, "use")
     assert after["stage"] == "use" and after["given"]["app_secret_key"] == before["app_secret_key_previous"]
     assert (place[1] / "read").read_text() == after["tokens"]["read"]
-    assert after["retired"]["tokens"] == {"read": "old-token"}, "the old token is kept, to verify later that it is rejected"
+    assert after["retired"]["tokens"] == {"read": "old-token"}, (
+        "the old token is kept, to verify later that it is rejected"
+    )
 
 
 def read_state(place) -> dict:
@@ -160,8 +174,16 @@ def read_state(place) -> dict:
 
 def test_the_drill_token_is_rotated_with_its_api_token_and_the_old_one_is_kept_for_verification(tmp_path):
     """The control machine has no token files, so the old token must come from the vault."""
-    secrets = {"app_api_tokens": [entry("read", "other"), entry("write", "old-token")], "vault_drill_token": "old-token"}
+    secrets = {
+        "app_api_tokens": [entry("read", "other"), entry("write", "old-token")],
+        "vault_drill_token": "old-token",
+    }
     accepted = rotation.accept(secrets, ["tokens"], tmp_path)
-    assert accepted["vault_drill_token"] == "old-token" and accepted["rotation"]["retired_tokens"] == {"write": "old-token"}
+    assert accepted["vault_drill_token"] == "old-token" and accepted["rotation"]["retired_tokens"] == {
+        "write": "old-token"
+    }
     used = rotation.use(accepted)
-    assert rotation.use(used) == used and entry("write", used["vault_drill_token"]) in rotation.drop(used)["app_api_tokens"]
+    assert (
+        rotation.use(used) == used
+        and entry("write", used["vault_drill_token"]) in rotation.drop(used)["app_api_tokens"]
+    )

@@ -1,4 +1,7 @@
-"""What preflight refuses, by comparing a change with the running system. The proof group `mistakes` does so on the lab."""
+"""What preflight refuses, by comparing a change with the running system.
+
+The proof group `mistakes` does so on the lab.
+"""
 
 import pytest
 from holdfast_ops.changes import firewall, memory, risks, service
@@ -24,7 +27,9 @@ def edge(*sources, port=5001):
 def rules(*openings, extra=()):
     given = {"ssh_port": 22, "admin_networks": ["192.0.2.1"], "builtin_openings": []}
     given |= {"openings": list(openings), "extra_openings": list(extra)}
-    return render("firewall", "rules.nft", ansible_managed="", **{f"firewall_{name}": value for name, value in given.items()})
+    return render(
+        "firewall", "rules.nft", ansible_managed="", **{f"firewall_{name}": value for name, value in given.items()}
+    )
 
 
 def listener(port, program="dockerd", protocol="tcp"):
@@ -89,8 +94,16 @@ def test_other_software_on_a_new_host(program, extra, expected):
 )
 def test_memory_changes(used, maxmemory, container, refused):
     backlog = 40 * MIB
-    node = {"name": "db_g1", "data": used, "resident": used + 20 * MIB, "maxmemory": GIB + backlog, "container": 2 * GIB + backlog}
-    assert set(kinds(memory.risks([node], 4 * GIB, maxmemory, container, backlog))) == ({"memory"} if refused else set())
+    node = {
+        "name": "db_g1",
+        "data": used,
+        "resident": used + 20 * MIB,
+        "maxmemory": GIB + backlog,
+        "container": 2 * GIB + backlog,
+    }
+    assert set(kinds(memory.risks([node], 4 * GIB, maxmemory, container, backlog))) == (
+        {"memory"} if refused else set()
+    )
 
 
 @pytest.mark.parametrize(
@@ -107,7 +120,12 @@ def test_memory_changes(used, maxmemory, container, refused):
     ],
 )
 def test_service_changes(change, switches, expected):
-    zone = {"edge_ports": [5001, 5002], "certificate_names": ["DNS:cp.kv.example.net"], "has_standby": True, "has_witness": True}
+    zone = {
+        "edge_ports": [5001, 5002],
+        "certificate_names": ["DNS:cp.kv.example.net"],
+        "has_standby": True,
+        "has_witness": True,
+    }
     hosts = [{"switches": [switch]} for switch in switches]
     assert kinds(service.risks(zone | {"rsyslog_files": []}, zone | change, hosts)) == expected
 

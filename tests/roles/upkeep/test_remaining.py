@@ -20,15 +20,25 @@ EAST, ONE_HOST, THREE_HOSTS = ("a1", "b1", "c1"), ("d1",) * 3, ("d1", "e1", "f1"
 
 
 def judge(outage, down="", *, armed=False, east=EAST, west=ONE_HOST, edges=EAST, name_servers=("o1", "d1"), auto=None):
-    """`down` names broken hosts or their parts. `auto` overrides the state of automatic failover by host. The witness is on o1."""
+    """`down` names broken hosts or their parts.
+
+    `auto` overrides the state of automatic failover by host. The witness is on o1.
+    """
 
     def works(host, part):
         return not {host, f"{host}/{part}"} & set(down.split())
 
     def nodes(hosts):
-        node = {"reachable": True, "role": "primary" if hosts == east else "replica", "state": "member", "region_epoch": 1}
+        node = {
+            "reachable": True,
+            "role": "primary" if hosts == east else "replica",
+            "state": "member",
+            "region_epoch": 1,
+        }
         return {
-            f"db_g{n}": node | {"confirmed": works(host, "confirmation")} if works(host, "node") else {"reachable": False}
+            f"db_g{n}": node | {"confirmed": works(host, "confirmation")}
+            if works(host, "node")
+            else {"reachable": False}
             for n, host in enumerate(hosts)
         }
 
@@ -36,7 +46,9 @@ def judge(outage, down="", *, armed=False, east=EAST, west=ONE_HOST, edges=EAST,
         region, epoch, own, peers = ("east", 1, east, west) if host in east else ("west", 0, west, east)
         state = ("armed" if armed else "off") if works("o1", "witness") else "no_witness"
         return {
-            "status": {"region": region, "serving_epoch": epoch, "nodes": nodes(own), "peers": nodes(peers)} if host in own else {},
+            "status": {"region": region, "serving_epoch": epoch, "nodes": nodes(own), "peers": nodes(peers)}
+            if host in own
+            else {},
             "auto": {"state": (auto or {}).get(host, state)},
             "switches": ["on 2 f00" if armed else ""],
             "modes": [mode for mode in ("cp", "ap") if host in edges and works(host, "edge") and works(host, mode)],
@@ -44,7 +56,10 @@ def judge(outage, down="", *, armed=False, east=EAST, west=ONE_HOST, edges=EAST,
         }
 
     regions = {
-        name: {"nodes": [{"name": f"db_g{n}", "host": host} for n, host in enumerate(hosts)], "edges": [{"host": host} for host in served]}
+        name: {
+            "nodes": [{"name": f"db_g{n}", "host": host} for n, host in enumerate(hosts)],
+            "edges": [{"host": host} for host in served],
+        }
         for name, hosts, served in (("east", east, edges), ("west", west, west))
         if hosts
     }
@@ -154,9 +169,17 @@ def test_an_empty_host_and_a_release_without_automatic_failover_give_a_report(tm
 @pytest.mark.parametrize("other_answers", [True, False])
 def test_a_dry_run_judges_after_a_host_has_dropped_out(tmp_path, name_server, other_answers):
     other = name_server | {"name": "o1"} | ({} if other_answers else {"port": free_port()})
-    given = {"upkeep_regions": {}, "upkeep_outages": [["a1"]], "upkeep_domain": "kv.example", "upkeep_name_servers": [name_server, other]}
+    given = {
+        "upkeep_regions": {},
+        "upkeep_outages": [["a1"]],
+        "upkeep_domain": "kv.example",
+        "upkeep_name_servers": [name_server, other],
+    }
     hosts = {"a1": {}, "b1": {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": free_port()}}
-    check = [{"ansible.builtin.include_role": {"name": "upkeep", "tasks_from": "remaining"}}, {"ansible.builtin.debug": {"msg": "ALLOWED"}}]
+    check = [
+        {"ansible.builtin.include_role": {"name": "upkeep", "tasks_from": "remaining"}},
+        {"ansible.builtin.debug": {"msg": "ALLOWED"}},
+    ]
     plays = [
         {"hosts": "all", "gather_facts": False, "tasks": [{"ansible.builtin.ping": {}}]},
         {"hosts": "all", "gather_facts": False, "serial": 1, "any_errors_fatal": True, "tasks": check},

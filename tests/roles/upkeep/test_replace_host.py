@@ -14,12 +14,18 @@ from tests.support.role_modules import load
 INSPECT = load("upkeep", "upkeep_look")
 NAMES = ("a1", "b1", "c1")
 ADDRESSES = {"a1": "192.0.2.11", "b1": "192.0.2.12", "c1": "192.0.2.13", "d1": "192.0.2.14", "o1": "192.0.2.15"}
-SERVICE = 'x-settings: &settings\n  REGION: "east"\n  NODES: db_g1=192.0.2.11:6379,db_g2=192.0.2.12:6379,db_g3=[2001:db8::3]:6379\n'
+SERVICE = (
+    'x-settings: &settings\n  REGION: "east"\n'
+    "  NODES: db_g1=192.0.2.11:6379,db_g2=192.0.2.12:6379,db_g3=[2001:db8::3]:6379\n"
+)
 
 
 def regions(**moved: str) -> dict:
     at = ADDRESSES | moved
-    east = [{"name": f"db_g{number}", "host": host, "address": at[host], "port": 6379} for number, host in enumerate(NAMES, 1)]
+    east = [
+        {"name": f"db_g{number}", "host": host, "address": at[host], "port": 6379}
+        for number, host in enumerate(NAMES, 1)
+    ]
     west = [{"name": f"db_g{number}", "host": "d1", "address": at["d1"], "port": 6378 + number} for number in (1, 2, 3)]
     return {"east": {"nodes": east}, "west": {"nodes": west}}
 
@@ -31,7 +37,16 @@ def deployed(host: str) -> dict:
     return {"deployed": True, "work": "", "recorded": node_names, "region": region, "nodes": nodes}
 
 
-EMPTY = {"deployed": False, "work": "", "restart": "", "control": False, "recorded": [], "region": "", "nodes": {}, "access": {}}
+EMPTY = {
+    "deployed": False,
+    "work": "",
+    "restart": "",
+    "control": False,
+    "recorded": [],
+    "region": "",
+    "nodes": {},
+    "access": {},
+}
 
 
 def plan(host: str, serving: str = "east", moved: dict | None = None, **others: dict | None) -> dict:
@@ -43,9 +58,17 @@ def plan(host: str, serving: str = "east", moved: dict | None = None, **others: 
 
 def test_the_plan_distinguishes_an_empty_host_from_a_running_one():
     empty = plan("b1", b1=EMPTY)
-    assert (empty["refusal"], empty["lives"], empty["before"], empty["nodes"], empty["votes"]) == ("", False, "", ["db_g2"], True)
+    assert (empty["refusal"], empty["lives"], empty["before"], empty["nodes"], empty["votes"]) == (
+        "",
+        False,
+        "",
+        ["db_g2"],
+        True,
+    )
     assert plan("b1")["lives"]
-    assert not plan("b1", b1=deployed("b1") | {"work": "replace"})["lives"], "a half-replaced host must not count as running"
+    assert not plan("b1", b1=deployed("b1") | {"work": "replace"})["lives"], (
+        "a half-replaced host must not count as running"
+    )
 
 
 def test_a_reachable_deployed_peer_is_chosen_for_queries():
@@ -61,7 +84,10 @@ def test_a_changed_address_is_detected_and_the_old_one_reported():
 def test_the_old_machine_is_reached_at_its_recorded_ssh_host():
     moved = {"moved": {"b1": "192.0.2.99"}, "b1": EMPTY}
     assert plan("b1", **moved)["before_ssh"] == "192.0.2.12"
-    assert plan("b1", **moved, a1=deployed("a1") | {"access": {"db_g2": {"ssh": "b1.example.net"}}})["before_ssh"] == "b1.example.net"
+    assert (
+        plan("b1", **moved, a1=deployed("a1") | {"access": {"db_g2": {"ssh": "b1.example.net"}}})["before_ssh"]
+        == "b1.example.net"
+    )
 
 
 def test_standby_and_operations_hosts_need_no_quorum_check():
@@ -85,7 +111,9 @@ def test_an_impossible_replacement_is_refused_with_a_fix(given, expected):
 
 def test_an_inconsistently_changed_address_is_refused():
     reports = {name: deployed(name) for name in ADDRESSES} | {"b1": EMPTY}
-    refusal = replacement.upkeep_replacement(reports, "b1", ADDRESSES | {"b1": "192.0.2.99"}, regions(), "east")["refusal"]
+    refusal = replacement.upkeep_replacement(reports, "b1", ADDRESSES | {"b1": "192.0.2.99"}, regions(), "east")[
+        "refusal"
+    ]
     assert "192.0.2.12" in refusal and "192.0.2.99" in refusal
 
 
@@ -97,7 +125,12 @@ def test_a_hosts_state_is_read_from_its_files(tmp_path):
     (tmp_path / "etc/holdfast/upkeep").write_text("replace\n")
     (tmp_path / "opt/holdfast/app.yaml").write_text(SERVICE)
     found = INSPECT.look(tmp_path, "/etc/holdfast/upkeep")
-    assert (found["deployed"], found["work"], found["recorded"], found["region"]) == (True, "replace", ["db_g2"], "east")
+    assert (found["deployed"], found["work"], found["recorded"], found["region"]) == (
+        True,
+        "replace",
+        ["db_g2"],
+        "east",
+    )
     assert found["nodes"]["db_g2"] == "192.0.2.12:6379" and len(found["nodes"]) == 3
 
 
@@ -116,7 +149,9 @@ def test_a_changed_or_unknown_ssh_host_key_is_refused_with_a_fix(tmp_path):
     own = OwnHost(tmp_path / "own")
     try:
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "old"], check=True)
-        old, key = (path.read_text().split()[:2] for path in (tmp_path / "old.pub", own.etc / "ssh/ssh_host_ed25519_key.pub"))
+        old, key = (
+            path.read_text().split()[:2] for path in (tmp_path / "old.pub", own.etc / "ssh/ssh_host_ed25519_key.pub")
+        )
         server = own.serve_ssh("-f", "/dev/null", known=tmp_path / "old.pub")
         (own.place / "hosts.yml").write_text(HOSTS)
         (own.place / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [LOGIN]}]))
@@ -126,13 +161,17 @@ def test_a_changed_or_unknown_ssh_host_key_is_refused_with_a_fix(tmp_path):
             line = f"[127.0.0.1]:2222 {' '.join(known)}\n" if known else ""
             assert own.run("sh", "-c", "cat > /run/known_hosts", input=f"# the hosts\n{line}").returncode == 0
             env = os.environ | {"ANSIBLE_ROLES_PATH": f"{ROOT}/roles", "ANSIBLE_NOCOLOR": "1", "PATH": PATH}
-            done = own.run(ROOT / ".venv/bin/ansible-playbook", "-i", "hosts.yml", "play.json", "-e", "host=b1", env=env)
+            done = own.run(
+                ROOT / ".venv/bin/ansible-playbook", "-i", "hosts.yml", "play.json", "-e", "host=b1", env=env
+            )
             return done.returncode, " ".join((done.stdout + done.stderr).split())
 
         code, output = login(key)
         assert code == 0, output
         code, output = login(old)
-        assert code != 0 and "line 2 of /run/known_hosts" in output and "ssh-keygen -f /run/known_hosts -R" in output, output
+        assert code != 0 and "line 2 of /run/known_hosts" in output and "ssh-keygen -f /run/known_hosts -R" in output, (
+            output
+        )
         code, output = login([])
         assert code != 0 and "is not known" in output, output
         server.terminate()

@@ -34,7 +34,9 @@ def test_only_hosts_with_pending_work_are_updated():
 def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     hosts = {"a1": todo("just-out"), "b1": todo(begun=True), "c1": todo("libc6", begun=True)}
     for reboot in ("", "true"):
-        assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], "unfinished hosts may be down, so a1 must not be drained"
+        assert upkeep_chosen(hosts, reboot)["hosts"] == ["b1", "c1"], (
+            "unfinished hosts may be down, so a1 must not be drained"
+        )
         assert upkeep_chosen(hosts, reboot)["outages"] == [["b1"]], "c1 can be judged only once b1 is back"
 
 
@@ -43,7 +45,10 @@ def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     [
         ({}, ""),
         ({"run/reboot-required": "", "run/reboot-required.pkgs": "linux\ndbus\nlinux\n"}, "dbus, linux"),
-        ({"boot/vmlinuz-6.12.9-amd64": "", "boot/vmlinuz-6.12.10-amd64": ""}, "the kernel 6.12.9-amd64 is older than 6.12.10-amd64"),
+        (
+            {"boot/vmlinuz-6.12.9-amd64": "", "boot/vmlinuz-6.12.10-amd64": ""},
+            "the kernel 6.12.9-amd64 is older than 6.12.10-amd64",
+        ),
         ({"boot/vmlinuz-6.12.9-amd64": "", "boot/vmlinuz-6.1.99-amd64": ""}, ""),
     ],
     ids=["nothing", "Debian says so", "a newer kernel", "an older kernel"],
@@ -57,16 +62,25 @@ def test_a_newer_kernel_or_debians_flag_requires_a_reboot(tmp_path, files, reaso
 
 @pytest.mark.parametrize(
     ("where", "file", "reason"),
-    [("host", "/usr/local/sbin/daemon", True), ("container", "/usr/local/sbin/daemon", False), ("host", "/run/daemon", False)],
+    [
+        ("host", "/usr/local/sbin/daemon", True),
+        ("container", "/usr/local/sbin/daemon", False),
+        ("host", "/run/daemon", False),
+    ],
 )
 def test_an_upgraded_running_host_program_requires_a_reboot(tmp_path, where, file, reason):
-    """Uses the real /proc, in namespaces that contain only this test's processes. The program is replaced by a rename, as in dpkg."""
+    """Uses the real /proc, in namespaces that contain only this test's processes.
+
+    The program is replaced by a rename, as in dpkg.
+    """
     check = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
     script = [Path(__file__).with_name("upgrade_program.sh"), where, file]
     (tmp_path / "proc").symlink_to("/proc")
     command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", *script, sys.executable, "-c", check]
     env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/module_utils")}
-    before, after = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True).stdout.splitlines()
+    before, after = subprocess.run(
+        command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True
+    ).stdout.splitlines()
     assert before == "" and ("daemon" in after) == reason, after
 
 

@@ -16,7 +16,10 @@ def checks():
 
 
 def write_metrics(place: Path, **ages: float) -> Path:
-    """Write the jobs' metrics. Ages are in seconds: `n1=` for a node's last backup, `n1_restore=` for its last verified restore."""
+    """Write the jobs' metrics.
+
+    Ages are in seconds: `n1=` for a node's last backup, `n1_restore=` for its last verified restore.
+    """
     for name, age in ages.items():
         node, _, proof = name.partition("_")
         labels = f'host="a",node="{node}"' if proof else f'node="{node}"'
@@ -71,7 +74,10 @@ def test_a_backup_or_restore_check_is_pending_only_until_its_first_run_is_due(
         (tmp_path / timer).symlink_to("unit")
         os.utime(tmp_path / timer, (NOW - enabled_ago,) * 2, follow_symlinks=False)
     if failed:
-        runs = 'holdfast_backup_last_run_success{node="n1"} 0\nholdfast_backup_verified_restore_last_run_success{host="a",node="n1"} 0\n'
+        runs = (
+            'holdfast_backup_last_run_success{node="n1"} 0\n'
+            'holdfast_backup_verified_restore_last_run_success{host="a",node="n1"} 0\n'
+        )
         (tmp_path / "holdfast_backup_n1.prom").write_text(runs)
     items = checks.backups(checks.samples(tmp_path), ["n1"], NOW), checks.restores(checks.samples(tmp_path), NOW)
     assert [(item["passed"], item["pending"]) for item in items] == [(False, backup_pending), (False, restore_pending)]

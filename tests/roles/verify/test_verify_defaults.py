@@ -51,7 +51,12 @@ def host(**attributes):
 
 def faults(user, mounts, **given) -> set[str]:
     """The checklist's findings for a container with these `docker inspect` values."""
-    inspected = {"Name": "/it", "Config": {"User": user}, "HostConfig": given, "Mounts": [{"Source": mount} for mount in mounts]}
+    inspected = {
+        "Name": "/it",
+        "Config": {"User": user},
+        "HostConfig": given,
+        "Mounts": [{"Source": mount} for mount in mounts],
+    }
     checker = host(containers=[inspected])
     return {
         fault
@@ -95,7 +100,10 @@ def run_faults(command: str) -> set[str]:
 
 
 def commands(document):
-    """Yield the strings of parsed YAML, each on one line with its task's vars. An argument list counts as one string."""
+    """Yield the strings of parsed YAML, each on one line with its task's vars.
+
+    An argument list counts as one string.
+    """
     if isinstance(document, dict):
         yield from (f"{text} {document.get('vars', '')}" for text in commands(list(document.values())))
     elif isinstance(document, list) and document[:2] != ["docker", "run"]:
@@ -124,34 +132,48 @@ def docker_runs():
             own = ROOT / "roles" / name.parts[0] / "vars/main.yml"
             for found in re.finditer(r"""docker["', ]+run["', ]+--.*(?:\n.+){0,2}""", text):
                 lists = role_sources.load(own) if own.exists() else {}
-                yield str(name), " ".join([found[0], *(str(lists.get(word, "")) for word in re.findall(r"__\w+", found[0]))])
+                yield (
+                    str(name),
+                    " ".join([found[0], *(str(lists.get(word, "")) for word in re.findall(r"__\w+", found[0]))]),
+                )
 
 
 def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
     (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     for source in COMPOSE:  # copy each role, and replace its tasks with one that renders its Compose file
         role = tmp_path / "roles" / source.parts[-3]
-        shutil.copytree(source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "argument_specs.yml", "handlers"))
+        shutil.copytree(
+            source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "argument_specs.yml", "handlers")
+        )
         (role / "tasks").mkdir()
-        (role / "tasks/main.yml").write_text(json.dumps([{"template": {"src": source.name, "dest": f"{tmp_path}/{source.stem}"}}]))
+        (role / "tasks/main.yml").write_text(
+            json.dumps([{"template": {"src": source.name, "dest": f"{tmp_path}/{source.stem}"}}])
+        )
     (tmp_path / "render.yml").write_text(
         json.dumps([{"hosts": "operations", "connection": "local", "roles": [s.parts[-3] for s in COMPOSE]}])
     )
-    found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}  # normally computed on the host
+    # normally computed on the host
+    found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}
     found |= {"images_locked": {name: name for name in DOCKERFILES}, "__redis_node_deployed": {}}
     done = playbook(tmp_path / "render.yml", "-i", inventory, "-e", json.dumps(found))
     assert done.returncode == 0, done.stdout + done.stderr
-    services = {name: one for s in COMPOSE for name, one in yaml.safe_load((tmp_path / s.stem).read_text())["services"].items()}
+    services = {
+        name: one for s in COMPOSE for name, one in yaml.safe_load((tmp_path / s.stem).read_text())["services"].items()
+    }
     assert {"app_cp_1", "backup_db_g1", "db_g1", "edge", "metrics"} <= set(services)
     assert {name: wrong for name, service in services.items() if (wrong := service_faults(service))} == {}
-    assert len(service_faults({"image": "app", "user": "0"})) == 7, "control: an unconfined service must break every rule"
+    assert len(service_faults({"image": "app", "user": "0"})) == 7, (
+        "control: an unconfined service must break every rule"
+    )
 
 
 def test_every_docker_run_meets_the_container_rules():
     found = [(name, run_faults(command)) for name, command in docker_runs()]
     assert [(name, wrong) for name, wrong in found if wrong != EXEMPT.get(name, set())] == []
     assert {name for name, _ in found} > set(EXEMPT) | {"restore/tasks/build.yml", "backup/files/holdfast-backup-keep"}
-    assert len(run_faults("docker run --rm --user 0 image")) == 7, "control: an unconfined container must break every rule"
+    assert len(run_faults("docker run --rm --user 0 image")) == 7, (
+        "control: an unconfined container must break every rule"
+    )
 
 
 @pytest.mark.parametrize(
@@ -196,7 +218,12 @@ def test_a_real_failure_is_not_downgraded_to_a_warning(tmp_path):
     ids=["released ID", "title", "unknown"],
 )
 def test_an_item_is_waived_by_its_id_or_its_title(name, verdicts):
-    reports = [{"host": "a", "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}]}]
+    reports = [
+        {
+            "host": "a",
+            "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}],
+        }
+    ]
     rows = checklist.verdicts(reports, {name: "no NTP here"})
     assert [row["verdict"] for row in rows] == verdicts and rows[0]["item"] == "The clock is kept"
 

@@ -47,7 +47,12 @@ def serve(tmp_path):
                     return
 
         threading.Thread(target=answer, daemon=True).start()
-        return {"address": "127.0.0.1", "ca_file": str(tmp_path / "ca.pem"), "server_name": NAME, "port": listener.getsockname()[1]}
+        return {
+            "address": "127.0.0.1",
+            "ca_file": str(tmp_path / "ca.pem"),
+            "server_name": NAME,
+            "port": listener.getsockname()[1],
+        }
 
     yield start
     for listener in listeners:

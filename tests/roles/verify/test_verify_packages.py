@@ -11,12 +11,16 @@ from tests.support.programs import succeeded
 from tests.support.role_modules import load
 from tests.support.stubs import Stub
 
-LISTING = "".join(f"/lib/site-packages/{name}.dist-info\n" for name in ("Flask-3.1.0", "prometheus_client-0.21.0", "holdfast-0.2.0"))
+LISTING = "".join(
+    f"/lib/site-packages/{name}.dist-info\n" for name in ("Flask-3.1.0", "prometheus_client-0.21.0", "holdfast-0.2.0")
+)
 CANARY = {"pyyaml": "5.2"}
 
 
 def verdict(scanner, database="/nonexistent", ignored=(), **listing):
-    item = load("verify", "verify_packages").check({"rc": 0, "stdout": LISTING, "stderr": ""} | listing, scanner, database, ignored)
+    item = load("verify", "verify_packages").check(
+        {"rc": 0, "stdout": LISTING, "stderr": ""} | listing, scanner, database, ignored
+    )
     return checklist.verdicts([{"host": "a1", "items": [item]}], {})[0]["verdict"]
 
 
@@ -62,7 +66,13 @@ def test_a_database_from_a_newer_scanner_is_preferred_to_an_outdated_one(scanner
 def test_a_vulnerable_old_image_is_found_during_a_partial_rollout(scanner, tmp_path):
     rules = {f"exec app_{n} find *": f"/lib/flask-{n}.dist-info" for n in (1, 3, 4)}
     Stub(tmp_path / "docker", rules | {"ps *": "new app_3\nnew app_4\nold app_1"})
-    tasks = [{"import_role": {"name": "verify", "tasks_from": "packages"}}, {"debug": {"var": "__verify_packages.checks"}}]
+    tasks = [
+        {"import_role": {"name": "verify", "tasks_from": "packages"}},
+        {"debug": {"var": "__verify_packages.checks"}},
+    ]
     play = {"tasks": tasks, "environment": {"PATH": f"{tmp_path}:{os.environ['PATH']}"}}
-    variables = {"verify_scanner": scanner, "verify_advisory_directory": write_database(tmp_path, CANARY | {"flask": "2"})}
+    variables = {
+        "verify_scanner": scanner,
+        "verify_advisory_directory": write_database(tmp_path, CANARY | {"flask": "2"}),
+    }
     assert "flask 1: TEST-flask" in succeeded(run_play(tmp_path, play, hosts={"a1": {}}, variables=variables)).stdout

@@ -11,7 +11,10 @@ from tests.support.plays import run_play
 
 ITEM = "Runbooks for common incidents are there"
 FIRE, FLOOD = "| it burns | `fire.yml`: puts it out |\n", "| it rains, or drips | `flood.yml` |\n"
-SYNTAX_OK, SYNTAX_ERROR = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING]: x\n[ERROR]: the role 'pump'\nwas not found"}
+SYNTAX_OK, SYNTAX_ERROR = (
+    {"rc": 0, "stderr": ""},
+    {"rc": 4, "stderr": "[WARNING]: x\n[ERROR]: the role 'pump'\nwas not found"},
+)
 
 
 @pytest.mark.parametrize(
@@ -36,10 +39,15 @@ def test_the_incident_table_must_match_the_runbook_files(tmp_path, table, files,
 
 
 def verdict(place) -> dict:
-    """Run the role's report on the runbooks in `place`, and return this item. Other items fail, because there are no hosts."""
+    """Run the role's report on the runbooks in `place`, and return this item.
+
+    Other items fail, because there are no hosts.
+    """
     given = {"verify_hosts": [], "verify_node_zones": [], "verify_report_file": f"{place}/evidence/verify.json"}
     task = {"name": "Report", "ansible.builtin.import_role": {"name": "verify", "tasks_from": "report"}}
-    done = run_play(place, {"vars": given | {"verify_runbooks_directory": f"{place}/runbooks"}, "tasks": [task]}, cwd=place)
+    done = run_play(
+        place, {"vars": given | {"verify_runbooks_directory": f"{place}/runbooks"}, "tasks": [task]}, cwd=place
+    )
     report = place / "evidence/verify.json"
     assert report.is_file(), done.stdout + done.stderr
     [item] = [item for item in json.loads(report.read_text())["items"] if item["item"] == ITEM]
@@ -52,7 +60,9 @@ def test_the_shipped_runbooks_pass_and_a_broken_one_fails(tmp_path):
     for name in ("roles", "playbooks", "plugins", "ansible.cfg"):
         (tmp_path / name).symlink_to(ROOT / name)
     sound = verdict(tmp_path)
-    assert sound["verdict"] == "PASS" and "restore_node.yml: A node lost its data" in sound["evidence"]["inventory"], sound
+    assert sound["verdict"] == "PASS" and "restore_node.yml: A node lost its data" in sound["evidence"]["inventory"], (
+        sound
+    )
     runbook = tmp_path / "runbooks/restore_node.yml"
     runbook.write_text(runbook.read_text().replace("tasks_from: others", "tasks_from: nobody"))
     broken = verdict(tmp_path)

@@ -31,8 +31,13 @@ def docker(tmp_path, monkeypatch):
 @pytest.mark.parametrize("role", ["edge", "app"])
 def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, docker, role):
     copy_role(tmp_path, role, skip=("compatible", "community.docker.docker_image_pull"))
-    given = {"versions_known": [{"images": {role: image(role, digit)}} for digit in "10"], "versions_images": {role: image(role, "3")}}
-    given["docker_engine_kept_images"] = yaml.safe_load((ROOT / "playbooks/group_vars/zones.yml").read_text())["docker_engine_kept_images"]
+    given = {
+        "versions_known": [{"images": {role: image(role, digit)}} for digit in "10"],
+        "versions_images": {role: image(role, "3")},
+    }
+    given["docker_engine_kept_images"] = yaml.safe_load((ROOT / "playbooks/group_vars/zones.yml").read_text())[
+        "docker_engine_kept_images"
+    ]
     given[f"{role}_image"] = image(role, "3")
     succeeded(run_play(tmp_path, {"tasks": [entry_point(role, "install")]}, variables=given))
     kept = [(role, "1"), ("app", "2"), ("edge", "2"), (role, "3")]
@@ -41,5 +46,7 @@ def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, do
 
 
 def test_dockers_own_error_is_reported(docker):
-    done = subprocess.run([ROOT / "roles/docker_engine/files/tag.sh", image("app", "f")], capture_output=True, text=True)
+    done = subprocess.run(
+        [ROOT / "roles/docker_engine/files/tag.sh", image("app", "f")], capture_output=True, text=True
+    )
     assert (done.returncode, done.stderr) == (1, "ENOSPC\n")

@@ -1,4 +1,6 @@
-"""How versions are derived from Compose files (including an earlier release's), recorded, and restored by a rollback."""
+"""How versions are derived from Compose files (including an earlier release's), recorded, and restored by a
+rollback.
+"""
 
 import json
 import subprocess
@@ -38,12 +40,17 @@ def image(letter):
 
 def test_a_version_name_is_reproducible_from_image_and_settings(tmp_path):
     one = rendered(tmp_path / "1", app_image=image("a"))
-    other, tuned = rendered(tmp_path / "2", app_image=image("b")), rendered(tmp_path / "3", app_image=image("a"), app_log_level="ERROR")
+    other, tuned = (
+        rendered(tmp_path / "2", app_image=image("b")),
+        rendered(tmp_path / "3", app_image=image("a"), app_log_level="ERROR"),
+    )
     assert one["version"].startswith("aaaaaaaa-") and one["image"] == image("a")
     assert other["version"].split("-") == ["bbbbbbbb", one["version"].split("-")[1]]
     assert tuned["version"].startswith("aaaaaaaa-") and tuned["version"] != one["version"]
     assert tuned["settings"] == one["settings"] | {"app_log_level": "ERROR"}
-    assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, "the recorded settings reproduce the version"
+    assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, (
+        "the recorded settings reproduce the version"
+    )
 
 
 def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(tmp_path):
@@ -55,9 +62,14 @@ def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(
     before = version({"app": image("a")}, since="1", settings={"all": recorded})
     back = rendered(tmp_path / "back", **several | versions.versions_values(before, "one"))
     assert back["settings"] == recorded
-    assert back["version"] == "aaaaaaaa-8978a0" != two["version"], "default settings must keep their released version name"
+    assert back["version"] == "aaaaaaaa-8978a0" != two["version"], (
+        "default settings must keep their released version name"
+    )
     known = versions.versions_left([before], version(OLD, settings={"all": two["settings"]}), "2", "run", "slow")
-    assert versions.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
+    assert versions.versions_again(known, two["settings"], "one")["runs"] == {
+        "app_workers": 1,
+        "app_expiry_grace_seconds": 1800,
+    }
 
 
 def test_the_state_backend_is_not_part_of_the_version(tmp_path):
@@ -73,7 +85,9 @@ def test_a_zone_change_does_not_create_a_version(tmp_path):
 
 def test_settings_are_parsed_from_the_first_releases_compose_file():
     """Rolling back the first upgrade needs these settings."""
-    template = subprocess.run(["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True)
+    template = subprocess.run(
+        ["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True
+    )
     if template.returncode:
         pytest.skip("a checkout without its history")
     defaults = yaml.safe_load((ROOT / "roles/app/defaults/main.yml").read_text())
@@ -86,7 +100,11 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
 
 def test_only_declared_settings_become_variables():
     service = {"image": "i", "labels": {}, "deploy": {"resources": {"limits": {"cpus": "1", "memory": "1G"}}}}
-    compose = {"x-service": service, "x-settings": {"LISTEN": "[::]:8000", "DRAIN_SEC": "5"}, "services": {"app_cp_1": {}}}
+    compose = {
+        "x-service": service,
+        "x-settings": {"LISTEN": "[::]:8000", "DRAIN_SEC": "5"},
+        "services": {"app_cp_1": {}},
+    }
     recorded = app_version.app_version(json.dumps(compose))["settings"]
     assert recorded.keys() == {"app_drain_seconds", "app_replicas", "app_cpus", "app_memory_limit"}
 
@@ -100,7 +118,10 @@ def host(images, name="aaaaaaaa-111111", other="", **settings):
     """The report of a host that runs these images. ``other`` gives its second instance a different version."""
     given = {"version": name, "settings": TUNED | settings}
     both = [images["app"], NEW["app"] if other else images["app"]]
-    rows = [f"app_cp_{number} {one} {version}" for number, one, version in zip((1, 2), both, (name, other or name), strict=True)]
+    rows = [
+        f"app_cp_{number} {one} {version}"
+        for number, one, version in zip((1, 2), both, (name, other or name), strict=True)
+    ]
     return versions.versions_here([*rows, f"edge {images['edge']} ", "db_g1 node "], given)
 
 
@@ -112,9 +133,13 @@ def test_components_that_differ_from_the_target_are_outdated():
     here, named = host(OLD), "aaaaaaaa-111111"
     assert versions.versions_behind(here, named, OLD) == []
     assert versions.versions_behind(here, named, NEW) == ["app"]
-    assert versions.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "different settings must make the app outdated"
+    assert versions.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], (
+        "different settings must make the app outdated"
+    )
     assert versions.versions_behind(here, named, OLD | {"edge": "another"}) == ["edge"]
-    assert versions.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one outdated instance must count"
+    assert versions.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], (
+        "one outdated instance must count"
+    )
     surplus = versions.versions_here(["app_cp_1 x v", "app_cp_3 y w", "edge e "], {"settings": {"app_replicas": 1}})
     assert versions.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "surplus instances must be ignored"
 
@@ -131,7 +156,11 @@ def test_the_previous_version_is_known_after_an_interrupted_rollout():
 
 def test_per_host_settings_are_preserved():
     made = versions.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
-    assert versions.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **app_version.with_defaults(TUNED)}
+    assert versions.versions_values(made, "a") == {
+        "app_image": OLD["app"],
+        "edge_image": "edge",
+        **app_version.with_defaults(TUNED),
+    }
     assert versions.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 
@@ -154,7 +183,10 @@ def test_a_rollback_to_previous_skips_versions_that_were_already_rolled_back():
     assert chosen({"a": runs_old, "b": runs_new}, rolled_back) == ("bbbbbbbb-111111", "aaaaaaaa-111111"), (
         "an interrupted rollback must be resumed"
     )
-    assert chosen({"a": runs_old}, versions.versions_recorded(rolled_back, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
+    assert chosen({"a": runs_old}, versions.versions_recorded(rolled_back, old, "5")) == (
+        "aaaaaaaa-111111",
+        "99999999-111111",
+    )
     assert chosen({"a": runs_old}, rolled_back, "bbbbbbbb-111111")[1] == "bbbbbbbb-111111", (
         "a rolled back version can still be selected by name"
     )
@@ -177,7 +209,11 @@ def test_rolled_back_settings_are_recognized_and_the_running_values_suggested():
     known = versions.versions_left([version(OLD, since="1")], bad, "2", "run", "slow")
     again = versions.versions_again(known, TUNED | {"app_log_level": "DEBUG"}, "a")
     assert (again["version"], again["runs"]) == ("aaaaaaaa-222222", {"app_log_level": "INFO"})
-    assert versions.versions_again(known, TUNED, "a") == {} == versions.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
+    assert (
+        versions.versions_again(known, TUNED, "a")
+        == {}
+        == versions.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
+    )
     same_settings = versions.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
     assert versions.versions_again(same_settings, TUNED, "a") == {}, "an image-only rollback must not flag the settings"
 

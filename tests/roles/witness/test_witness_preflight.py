@@ -1,4 +1,7 @@
-"""Preflight refuses a witness that could not work. Each case is an operations host of one inventory, with the real group_vars."""
+"""Preflight refuses a witness that could not work.
+
+Each case is an operations host of one inventory, with the real group_vars.
+"""
 
 import json
 import re
@@ -26,16 +29,25 @@ CASES = {
     "fits": ({}, ""),
     "balancer": ({"public_domain": "", "load_balancer_names": ["kv.example.net"]}, ""),
     "no_domain": ({"public_domain": ""}, "public_domain"),
-    "dns_in_one_region": ({"regions": {"east": {"nodes": EAST["nodes"] + WEST["nodes"]}, "west": {"nodes": []}}}, "name servers"),
+    "dns_in_one_region": (
+        {"regions": {"east": {"nodes": EAST["nodes"] + WEST["nodes"]}, "west": {"nodes": []}}},
+        "name servers",
+    ),
     "one_region": ({"regions": {"east": EAST}}, "standby"),
     "inside": ({}, "is in east"),
-    "own_lists": ({"pki_certificates": [], "pki_roles": [], "rotation_roles": []}, "pki_certificates, pki_roles, rotation_roles"),
+    "own_lists": (
+        {"pki_certificates": [], "pki_roles": [], "rotation_roles": []},
+        "pki_certificates, pki_roles, rotation_roles",
+    ),
     "own_password": ({"redis_node_operator_password": "another"}, "redis_node_operator_password"),
 }
 
 
 def test_preflight_names_what_is_missing(tmp_path):
-    zones = {name: {"zone": name[0], "ansible_host": f"192.0.2.{number}"} for number, name in enumerate(("a1", "b1", "d1"), 1)}
+    zones = {
+        name: {"zone": name[0], "ansible_host": f"192.0.2.{number}"}
+        for number, name in enumerate(("a1", "b1", "d1"), 1)
+    }
     groups = {
         "zones": zones,
         "region_east": {"a1": {}, "b1": {}, "inside": {}},
@@ -44,7 +56,9 @@ def test_preflight_names_what_is_missing(tmp_path):
         "operations": {name: COMMON | own | {"ansible_host": "127.0.0.1"} for name, (own, _) in CASES.items()},
     }
     add_vault(tmp_path / "inventory")
-    (tmp_path / "inventory/hosts.json").write_text(json.dumps({name: {"hosts": hosts} for name, hosts in groups.items()}))
+    (tmp_path / "inventory/hosts.json").write_text(
+        json.dumps({name: {"hosts": hosts} for name, hosts in groups.items()})
+    )
     (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
     (tmp_path / "play.yml").write_text(PLAY)
     done = succeeded(playbook(tmp_path / "play.yml", "-i", tmp_path / "inventory", "-c", "local"))

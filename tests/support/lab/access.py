@@ -30,9 +30,14 @@ class Lab:
     def host(self, name: str):
         """A testinfra host that runs commands over SSH as root."""
         ssh = self.data["ssh"]
-        extra = f"-o UserKnownHostsFile={ssh['known_hosts_file']} -o IdentitiesOnly=yes -o StrictHostKeyChecking=yes {self.ssh_options}"
+        extra = (
+            f"-o UserKnownHostsFile={ssh['known_hosts_file']} -o IdentitiesOnly=yes -o StrictHostKeyChecking=yes "
+            f"{self.ssh_options}"
+        )
         url = f"ssh://{ssh['user']}@{self.hosts[name]['address']}"
-        return testinfra.get_host(url, sudo=ssh["user"] != "root", ssh_identity_file=ssh["key_file"], ssh_extra_args=extra)
+        return testinfra.get_host(
+            url, sudo=ssh["user"] != "root", ssh_identity_file=ssh["key_file"], ssh_extra_args=extra
+        )
 
     def token(self, role: str) -> str:
         return Path(self.data["token_files"][role]).read_text().strip()

@@ -18,7 +18,8 @@ from tests.support.lab.access import PORTS
 from tests.support.lab.clients import kv_client
 
 DOMAIN = "holdfast.test"
-#: The request timeout, equal to httpx's default. The requests library has no default, and would wait forever for a host without power.
+#: The request timeout, equal to httpx's default. The requests library has no default, and would wait forever for a host
+#: without power.
 TIMEOUT_SECONDS = 5
 PAUSE_SECONDS = 0.2
 
@@ -73,7 +74,10 @@ class Application(threading.Thread):
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     def missing(self, lab, address: str, since: float) -> list[Write]:
-        """Return acknowledged writes that are missing at `address`. Skip the last two seconds, as AP writes may still be replicating."""
+        """Return acknowledged writes that are missing at `address`.
+
+        Skip the last two seconds, as AP writes may still be replicating.
+        """
         settled = [write for write in self.acknowledged(since) if write.ended < time.time() - 2]
         stored = {entry.key for entry in kv_client(lab, f"https://{address}:{PORTS[self.mode]}").list(self.prefix)}
         return [write for write in settled if write.key not in stored]
@@ -81,7 +85,10 @@ class Application(threading.Thread):
 
 @contextmanager
 def lab_dns(lab):
-    """Patch getaddrinfo to resolve the lab's domain through the lab's name servers. Each thread caches answers for their full TTL."""
+    """Patch getaddrinfo to resolve the lab's domain through the lab's name servers.
+
+    Each thread caches answers for their full TTL.
+    """
     servers, real = tuple(NameServer.parse(lab.hosts[name]["address"]) for name in lab.watchers), socket.getaddrinfo
     resolver = functools.cache(lambda thread: Resolver(servers))
 
@@ -96,7 +103,11 @@ def lab_dns(lab):
 @contextmanager
 def running(lab):
     """Run one application for each HTTP library and mode during the block."""
-    applications = [Application(lab, library, mode) for library in (holdfast_client, requests_session, httpx_http2) for mode in PORTS]
+    applications = [
+        Application(lab, library, mode)
+        for library in (holdfast_client, requests_session, httpx_http2)
+        for mode in PORTS
+    ]
     with lab_dns(lab):
         for application in applications:
             application.start()

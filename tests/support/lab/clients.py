@@ -19,7 +19,9 @@ from tests.support import ROOT
 from tests.support.waiting import wait_for
 
 # The environment without Molecule's Ansible settings, so that the commands under test run as they would for a user.
-USERS_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))}
+USERS_ENVIRONMENT = {
+    name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))
+}
 
 
 def play(
@@ -32,12 +34,16 @@ def play(
     """Run a playbook on the lab, as a user would."""
     given = ["-e", json.dumps(variables)] if variables else []
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", inventory, *arguments, *given]
-    return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return subprocess.run(
+        command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
 
 
 def vault() -> dict:
     """Decrypt the lab's vault, and return its current secrets."""
-    return yaml.safe_load(VaultLib([("default", VaultSecret(paths.VAULT_PASSWORD.read_bytes()))]).decrypt(VAULT.read_bytes()))
+    return yaml.safe_load(
+        VaultLib([("default", VaultSecret(paths.VAULT_PASSWORD.read_bytes()))]).decrypt(VAULT.read_bytes())
+    )
 
 
 def kv_client(lab, url: str, token: str = "") -> KvClient:
@@ -103,7 +109,9 @@ class Client(threading.Thread):
 
 
 class Disks:
-    """Detects disk stalls. All of the lab's nodes share one disk, so a stall can fail requests regardless of the network.
+    """Detects disk stalls.
+
+    All of the lab's nodes share one disk, so a stall can fail requests regardless of the network.
 
     Uses Redis's latency monitor, which records every fsync that takes longer than LONGEST_MS.
     """

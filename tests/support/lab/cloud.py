@@ -1,10 +1,11 @@
 """Moves lab hosts into private networks behind 1:1 NAT, as at a cloud provider.
 
-A spare lab host is the router of each network. It takes over the hosts' lab addresses, which become their public addresses, and filters
-inbound traffic like a security group. There is no hairpin NAT: hosts cannot reach their own network's public addresses.
+A spare lab host is the router of each network. It takes over the hosts' lab addresses, which become their public
+addresses, and filters inbound traffic like a security group. There is no hairpin NAT: hosts cannot reach their own
+network's public addresses.
 
-Private addresses come from the unused upper half of the lab's range, so packets for them never leave the lab's bridge. All configuration is
-inside the containers' network namespaces, and disappears with the containers.
+Private addresses come from the unused upper half of the lab's range, so packets for them never leave the lab's bridge.
+All configuration is inside the containers' network namespaces, and disappears with the containers.
 """
 
 import os
@@ -16,7 +17,9 @@ from tests.support.lab.scripts import script_command
 
 #: Router -> host -> last byte of the host's private address. Both networks use .141, to test overlapping addresses.
 NETWORKS = {"lab-ops1": {"lab-a1": 141, "lab-b1": 142, "lab-c1": 143}, "lab-e1": {"lab-dr1": 141}}
-PATH = ":".join([*map(str, (ROOT / ".venv/debian").glob("nftables/usr/sbin")), os.environ["PATH"], "/usr/sbin", "/sbin"])
+PATH = ":".join(
+    [*map(str, (ROOT / ".venv/debian").glob("nftables/usr/sbin")), os.environ["PATH"], "/usr/sbin", "/sbin"]
+)
 RULES = """
 table ip cloud
 delete table ip cloud
@@ -36,7 +39,10 @@ table ip cloud {{
 
 @dataclass
 class Cloud:
-    """The simulated cloud networks. For each host and router, `pids` has its container's process ID and `public` its lab address."""
+    """The simulated cloud networks.
+
+    For each host and router, `pids` has its container's process ID and `public` its lab address.
+    """
 
     pids: dict[str, int]
     public: dict[str, str]
@@ -64,10 +70,14 @@ class Cloud:
             for name, number in hosts.items():
                 link, private = f"host{number}", self.private[name]
                 addresses = self.gateway, private
-                self.run(router, script_command("cloud_router.sh", *addresses, self.public[name], link, self.pids[name]))
+                self.run(
+                    router, script_command("cloud_router.sh", *addresses, self.public[name], link, self.pids[name])
+                )
                 self.run(name, script_command("cloud_host.sh", *addresses))
                 # The public address has moved to the router, so flush this machine's stale ARP entry for it.
-                subprocess.run(["ip", "neighbour", "flush", "to", self.public[name]], env=os.environ | {"PATH": PATH}, check=True)
+                subprocess.run(
+                    ["ip", "neighbour", "flush", "to", self.public[name]], env=os.environ | {"PATH": PATH}, check=True
+                )
         self.filter("accept")
 
     def filter(self, rules: str) -> None:
@@ -76,7 +86,10 @@ class Cloud:
             self._load(router, rules)
 
     def allow(self, printed: str, first: str = "") -> None:
-        """Allow only the traffic that `holdfast-deploy ports` printed. `first` is an extra nftables rule that takes precedence."""
+        """Allow only the traffic that `holdfast-deploy ports` printed.
+
+        `first` is an extra nftables rule that takes precedence.
+        """
         rows = [row for row in map(str.split, printed.splitlines()) if len(row) == 5 and row[1] in ("tcp", "udp")]
         assert {row[0] for row in rows} == set(self.private), printed
         for router, hosts in NETWORKS.items():

@@ -1,4 +1,6 @@
-"""The lab's second operator, who has an empty home directory, a clone, the vault password and an SSH key of their own."""
+"""The lab's second operator, who has an empty home directory, a clone, the vault password and an SSH key of their
+own.
+"""
 
 import shutil
 from pathlib import Path
@@ -40,4 +42,6 @@ class Colleague:
         succeeded(play("playbooks/names.yml", "--limit=lab-dr1", inventory=origin, **self.environment))
 
     def runbook(self, name: str, **variables: object):
-        return runbook(name, evidence=self.evidence, machine={"inventory": self.inventory, **self.environment}, **variables)
+        return runbook(
+            name, evidence=self.evidence, machine={"inventory": self.inventory, **self.environment}, **variables
+        )

@@ -1,4 +1,7 @@
-"""Faults to inject into the lab, each with the finding that `holdfast health` must report. Tests run each finding's suggested fix."""
+"""Faults to inject into the lab, each with the finding that `holdfast health` must report.
+
+Tests run each finding's suggested fix.
+"""
 
 import json
 import os
@@ -52,7 +55,9 @@ class Fault:
 
 def on(host: str, command: str) -> Action:
     """An action that runs a shell command on `host`. Each `<lab-x>` in it is replaced by that host's address."""
-    return lambda lab: lab.host(host).check_output(re.sub("<(lab-.*?)>", lambda found: lab.hosts[found[1]]["address"], command))
+    return lambda lab: lab.host(host).check_output(
+        re.sub("<(lab-.*?)>", lambda found: lab.hosts[found[1]]["address"], command)
+    )
 
 
 def _expire(lab) -> None:
@@ -61,7 +66,9 @@ def _expire(lab) -> None:
     key = serialization.load_pem_private_key((ROOT / ".lab/pki/ca.key").read_bytes(), secret)
     authority.key, authority.name = key, x509.load_pem_x509_certificate((ROOT / ".lab/pki/ca.pem").read_bytes()).subject
     host = lab.host("lab-b1")
-    for name, made in zip(("crt", "key"), authority.issue(["lab-b1", lab.hosts["lab-b1"]["address"]], days=-1), strict=True):
+    for name, made in zip(
+        ("crt", "key"), authority.issue(["lab-b1", lab.hosts["lab-b1"]["address"]], days=-1), strict=True
+    ):
         host.check_output(f"cat > /etc/holdfast/tls/redis_node/tls.{name} << 'END'\n{pem(made)}END")
     host.check_output("docker restart db_g2")
 
@@ -69,7 +76,9 @@ def _expire(lab) -> None:
 def _remove_leftover(lab) -> None:
     """Free disk space as an operator would: remove an old restore's data directory with leftovers.yml."""
     leftover = f"lab-b1 directory {DATA}/db_g2.before-20260101T000000Z-restore_node"
-    _run_locally(f"""ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{json.dumps({"remove": [leftover]})}'""")
+    _run_locally(
+        f"""ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{json.dumps({"remove": [leftover]})}'"""
+    )
 
 
 def _block_log(lab) -> None:
@@ -100,12 +109,32 @@ FAULTS = [
     Fault("a killed node", "lab-b1", on("lab-b1", "docker kill db_g2"), "NodeDown", "NodeDown", "db_g2", short=True),
     Fault("a paused node", "lab-c1", on("lab-c1", "docker pause db_g3"), "NodeDown", "NodeDown", "db_g3"),
     Fault(
-        "a node without its data", "lab-b1", on("lab-b1", "docker exec db_g2 redis-cli flushall"), "NodeNotVoting", node="db_g2", short=True
+        "a node without its data",
+        "lab-b1",
+        on("lab-b1", "docker exec db_g2 redis-cli flushall"),
+        "NodeNotVoting",
+        node="db_g2",
+        short=True,
     ),
-    Fault("a stopped replicator", "lab-c1", on("lab-c1", "docker stop app_replicate"), "ContainerDown", "HighStaleness", short=True),
+    Fault(
+        "a stopped replicator",
+        "lab-c1",
+        on("lab-c1", "docker stop app_replicate"),
+        "ContainerDown",
+        "HighStaleness",
+        short=True,
+    ),
     Fault("a stopped edge", "lab-b1", on("lab-b1", "docker kill edge"), "ContainerDown", "EdgeDown", zone="b"),
     Fault("a wrong password", "lab-b1", on("lab-b1", LOCK_OUT), "NodeDown", "CircuitBreakerOpen", "db_g2"),
-    Fault("an expired certificate", "lab-b1", _expire, "NodeDown", "NodeDown", "db_g2", extra_arguments="-e confirm=leaves"),
+    Fault(
+        "an expired certificate",
+        "lab-b1",
+        _expire,
+        "NodeDown",
+        "NodeDown",
+        "db_g2",
+        extra_arguments="-e confirm=leaves",
+    ),
     Fault(
         "a full disk",
         "lab-b1",
@@ -116,7 +145,15 @@ FAULTS = [
         external_fix=_remove_leftover,
         cleanup=on("lab-b1", EMPTY),
     ),
-    Fault("a damaged log", "lab-b1", on("lab-b1", DAMAGE), "NodeDiskWriteFailed", "NodeDown", "db_g2", extra_arguments="-e confirm=db_g2"),
+    Fault(
+        "a damaged log",
+        "lab-b1",
+        on("lab-b1", DAMAGE),
+        "NodeDiskWriteFailed",
+        "NodeDown",
+        "db_g2",
+        extra_arguments="-e confirm=db_g2",
+    ),
     Fault(
         "a cut network between two zones",
         "lab-b1",
@@ -136,7 +173,15 @@ FAULTS = [
         external_fix=start_hosts,
         zone="c",
     ),
-    Fault("a clock ahead", "lab-b1", on("lab-b1", AHEAD), "NodeClockWrong", "NodeClockWrong", "db_g2", external_fix=on("lab-b1", ON_TIME)),
+    Fault(
+        "a clock ahead",
+        "lab-b1",
+        on("lab-b1", AHEAD),
+        "NodeClockWrong",
+        "NodeClockWrong",
+        "db_g2",
+        external_fix=on("lab-b1", ON_TIME),
+    ),
     Fault(
         "a blocked log",
         "lab-a1",
@@ -162,7 +207,9 @@ def health(lab, host_name: str) -> dict[str, dict]:
     """The findings of `holdfast health` on that host, keyed by code and node."""
     result = lab.host(host_name).run("holdfast health --json")
     assert result.rc in (0, 3, 4), result.stderr
-    return {" ".join([f["code"], f["labels"].get("node", "")]).strip(): f for f in json.loads(result.stdout)["findings"]}
+    return {
+        " ".join([f["code"], f["labels"].get("node", "")]).strip(): f for f in json.loads(result.stdout)["findings"]
+    }
 
 
 def wait_for_finding(lab, fault: Fault) -> dict:
@@ -174,7 +221,10 @@ def wait_for_finding(lab, fault: Fault) -> dict:
 
 
 def apply_fix(lab, fault: Fault, finding: dict) -> None:
-    """Run the finding's suggested command. Playbooks run on the control machine, and other commands on the host that the finding names."""
+    """Run the finding's suggested command.
+
+    Playbooks run on the control machine, and other commands on the host that the finding names.
+    """
     address, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
     by_address = {host["address"]: name for name, host in lab.hosts.items()}
     if command.startswith("bin/holdfast-deploy "):
@@ -186,10 +236,15 @@ def apply_fix(lab, fault: Fault, finding: dict) -> None:
 
 
 def _run_locally(command: str) -> None:
-    done = subprocess.run(["sh", "-c", command], cwd=ROOT, env=USERS_ENVIRONMENT | ANSIBLE, capture_output=True, text=True)
+    done = subprocess.run(
+        ["sh", "-c", command], cwd=ROOT, env=USERS_ENVIRONMENT | ANSIBLE, capture_output=True, text=True
+    )
     assert done.returncode == 0, f"{command}\n{done.stdout[-4000:]}{done.stderr[-1000:]}"
 
 
 def is_healthy(lab, host_name: str) -> bool:
-    """Whether the host has no finding with a code from FAULTS. Other findings are ignored, because alerts take time to resolve."""
+    """Whether the host has no finding with a code from FAULTS.
+
+    Other findings are ignored, because alerts take time to resolve.
+    """
     return not {finding["code"] for finding in health(lab, host_name).values()} & {fault.code for fault in FAULTS}

@@ -20,7 +20,9 @@ class Installed(Deployer):
     def init_two_regions(self, *options: str) -> None:
         given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
         given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1"]
-        self.run_cli("init", "mine", *given, *options, "--domain=holdfast.test", "--clients=any", "--backups=operations")
+        self.run_cli(
+            "init", "mine", *given, *options, "--domain=holdfast.test", "--clients=any", "--backups=operations"
+        )
         self.set_container_variables(app_rate_limits="unlimited")
         self.set_variables("small", app_replicas=1)
 

@@ -37,7 +37,10 @@ def start_all_hosts() -> None:
     report = Report("servers", 1)
     hosts.make(report, lab_with_extra_host(), machine.host_image(report)[0])
     for host in lab_with_extra_host().hosts:  # allow root logins, as on a provider's new server
-        subprocess.run(["docker", "exec", host.name, "sh", "-c", "install -D -m 600 -t ~root/.ssh ~admin/.ssh/authorized_keys"], check=True)
+        subprocess.run(
+            ["docker", "exec", host.name, "sh", "-c", "install -D -m 600 -t ~root/.ssh ~admin/.ssh/authorized_keys"],
+            check=True,
+        )
 
 
 def make_minimal(name: str) -> None:
@@ -53,7 +56,9 @@ def lab_with_extra_host() -> hosts.Lab:
 
 
 class Deployer(Lab):
-    """Runs holdfast-deploy as an operator with separate working and home directories, and accesses the deployment like `Lab`."""
+    """Runs holdfast-deploy as an operator with separate working and home directories, and accesses the deployment like
+    `Lab`.
+    """
 
     watchers = ("lab-a1", "lab-dr1")
 
@@ -62,7 +67,10 @@ class Deployer(Lab):
         self.deploy = self.home / "holdfast/bin/holdfast-deploy"
         self.home.mkdir(exist_ok=True)
         self.state_directory, self.ssh_options = self.home / "holdfast-mine", ""
-        self.process_options = {"cwd": place, "env": USERS_ENVIRONMENT | {"HOME": str(self.home), "PATH": os.environ["PATH"]}}
+        self.process_options = {
+            "cwd": place,
+            "env": USERS_ENVIRONMENT | {"HOME": str(self.home), "PATH": os.environ["PATH"]},
+        }
         self.hosts = {host.name: {"address": host.address} for host in lab_with_extra_host().hosts}
         self.ca_file = str(place / "mine/pki/ca.pem")
         self.data = {
@@ -75,13 +83,20 @@ class Deployer(Lab):
         """The first region's edges, according to the current inventory."""
         first, *_ = yaml.safe_load(self.file.read_text())["all"]["children"]["zones"]["children"].values()
         east = first["hosts"].values()
-        return [{"zone": one["zone"]} | {mode: f"https://{one['ansible_host']}:{port}" for mode, port in PORTS.items()} for one in east]
+        return [
+            {"zone": one["zone"]} | {mode: f"https://{one['ansible_host']}:{port}" for mode, port in PORTS.items()}
+            for one in east
+        ]
 
     def install(self, commit: str = "HEAD") -> None:
         """Install Holdfast from its Git URL into a separate virtual environment."""
         subprocess.run([sys.executable, "-m", "venv", self.deploy.parents[1]], check=True)
-        source = f"git+{ROOT.as_uri()}@" + subprocess.check_output(["git", "rev-parse", commit], cwd=ROOT, text=True).strip()
-        subprocess.run([self.deploy.with_name("pip"), "install", "--upgrade", "--quiet", "--no-compile", source], check=True)
+        source = (
+            f"git+{ROOT.as_uri()}@" + subprocess.check_output(["git", "rev-parse", commit], cwd=ROOT, text=True).strip()
+        )
+        subprocess.run(
+            [self.deploy.with_name("pip"), "install", "--upgrade", "--quiet", "--no-compile", source], check=True
+        )
 
     def run_cli(self, *arguments: str, fails: bool = False) -> str:
         started = time.monotonic()
@@ -100,7 +115,8 @@ class Deployer(Lab):
     def set_container_variables(self, **more: object) -> None:
         (self.place / "mine/group_vars/all").mkdir(parents=True, exist_ok=True)
         settings = yaml.safe_load(inventory.CONTAINERS.read_text())
-        for name in ("drills_allowed", "drill_power_off_command", "accept_stale_checkout"):  # each test sets these itself
+        # each test sets these itself
+        for name in ("drills_allowed", "drill_power_off_command", "accept_stale_checkout"):
             del settings[name]
         settings["ansible_ssh_common_args"] = f"-o UserKnownHostsFile={self.home}/known_hosts -o IdentitiesOnly=yes"
         settings["extra_ca_certificates"] = str(next(paths.STATE.glob("extra_ca.pem"), ""))
@@ -128,11 +144,14 @@ class Deployer(Lab):
         self.set_container_variables()
 
     def add_standby(self) -> None:
-        self.edit_inventory("^(?=    operations:)", f"        region_west:\n          hosts:\n{self.line('lab-dr1', '1')}")
+        self.edit_inventory(
+            "^(?=    operations:)", f"        region_west:\n          hosts:\n{self.line('lab-dr1', '1')}"
+        )
         both = "{hosts: {lab-a1: {}, lab-dr1: {}}}"
         self.edit_inventory("monitors: .*", f"monitors: {both}\n    name_servers: {both}")
         self.edit_inventory("public_domain: .*", "public_domain: holdfast.test")
-        self.set_variables("small", app_replicas=1)  # with two instances per mode, six zones saturate two cores even when idle
+        # with two instances per mode, six zones saturate two cores even when idle
+        self.set_variables("small", app_replicas=1)
 
     def add_zones(self) -> None:
         self.edit_inventory("^(?=        region_west:)", "".join(self.line(name, zone) for name, zone in MORE.items()))
@@ -142,5 +161,7 @@ def assert_node_count(user, count: int) -> None:
     """Assert that the active region has `count` voting nodes, each with a connected replica."""
     names, status = [f"db_g{number + 1}" for number in range(count)], region_status(user, "lab-a1")
     assert "changing" not in status
-    assert {name: (one["state"], one["recorded_nodes"]) for name, one in status["nodes"].items()} == dict.fromkeys(names, ("member", names))
+    assert {name: (one["state"], one["recorded_nodes"]) for name, one in status["nodes"].items()} == dict.fromkeys(
+        names, ("member", names)
+    )
     assert {name: one["link"] for name, one in status["peers"].items()} == dict.fromkeys(names, "up")

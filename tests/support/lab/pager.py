@@ -23,7 +23,9 @@ class Pager(http.server.ThreadingHTTPServer):
         self.received: list[tuple[str, str, dict]] = []
         self.last_heartbeat = 0.0
         self.url = f"http://{address}:{self.server_port}"
-        receivers = [{"name": name, "webhook_configs": [{"url": f"{self.url}/{name}"}]} for name in ("critical", "warning")]
+        receivers = [
+            {"name": name, "webhook_configs": [{"url": f"{self.url}/{name}"}]} for name in ("critical", "warning")
+        ]
         self.variables = {"monitoring_receivers": receivers, "monitoring_heartbeat_url": f"{self.url}/alive"}
 
     def latest(self, status: str) -> dict[str, dict]:

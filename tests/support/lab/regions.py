@@ -18,17 +18,30 @@ LOSS_WINDOW_SECONDS = 5
 REGION = ["holdfast", "region"]
 
 
-def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
-    """Run a runbook, and return its process and record. To run as another operator, pass their inventory and environment in `machine`."""
-    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # used to ignore older records, which the run may fetch from the monitors
-    done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {})
+def runbook(
+    name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables
+) -> tuple[subprocess.CompletedProcess[str], dict]:
+    """Run a runbook, and return its process and record.
+
+    To run as another operator, pass their inventory and environment in `machine`.
+    """
+    # used to ignore older records, which the run may fetch from the monitors
+    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    done = play(
+        f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {}
+    )
     runs = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
     return done, json.loads((runs[-1] / "record.json").read_text()) if runs else {}
 
 
 def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
     """Assert that the drill was measured and passed."""
-    print({name: record.get(name) for name in ("verdict", "reasons", "rto_seconds", "loss_window_seconds", "lost_acked_total")})
+    print(
+        {
+            name: record.get(name)
+            for name in ("verdict", "reasons", "rto_seconds", "loss_window_seconds", "lost_acked_total")
+        }
+    )
     assert done.returncode == 0 and record["verdict"] == "passed", f"{record.get('reasons')}\n{done.stdout[-4000:]}"
     assert record["rto_seconds"] is not None
 
@@ -67,7 +80,11 @@ def start_hosts(lab) -> None:
 
 
 def set_delay(regions: int, zones: int = 0) -> None:
-    succeeded(subprocess.run([ROOT / "bin/lab", "delay", f"--regions={regions}", f"--zones={zones}"], capture_output=True, text=True))
+    succeeded(
+        subprocess.run(
+            [ROOT / "bin/lab", "delay", f"--regions={regions}", f"--zones={zones}"], capture_output=True, text=True
+        )
+    )
 
 
 def region_status(lab, name: str) -> dict:

@@ -29,7 +29,11 @@ def refused(name: str, **variables: object) -> str:
 
 def killed(name: str, at: str, **variables: object) -> None:
     """Start a runbook, and kill its process group during the task named `at`."""
-    given = [part for pair in ({"reason": "a test of the lab"} | variables).items() for part in ("-e", "{}='{}'".format(*pair))]
+    given = [
+        part
+        for pair in ({"reason": "a test of the lab"} | variables).items()
+        for part in ("-e", "{}='{}'".format(*pair))
+    ]
     command = [ROOT / ".venv/bin/ansible-playbook", f"runbooks/{name}.yml", "-i", "inventories/lab", *given]
     kill_at(at, command, cwd=ROOT, env=USERS_ENVIRONMENT)
 
@@ -49,7 +53,8 @@ def kill_at(at: str, command: list, **where) -> None:
 
 @contextmanager
 def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
-    """Run clients against every edge in both modes during the block, except in the zone `without`, which is expected to fail.
+    """Run clients against every edge in both modes during the block, except in the zone `without`, which is expected to
+    fail.
 
     `lost` is how many requests each client may lose, because they were in flight when a fault hit.
     """

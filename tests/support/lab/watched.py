@@ -22,7 +22,9 @@ def query(lab, monitor: str, expression: str) -> list[str]:
 def alerts(lab, monitor: str, *filters: str) -> str:
     """Alertmanager's current alerts, as amtool prints them."""
     url = f"https://{lab.hosts[monitor]['address']}:9093"
-    return lab.host(monitor).check_output(f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert query {' '.join(filters)}")
+    return lab.host(monitor).check_output(
+        f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert query {' '.join(filters)}"
+    )
 
 
 def fired(lab, since: float) -> dict[str, list[str]]:

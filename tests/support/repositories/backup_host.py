@@ -41,7 +41,13 @@ class Host:
             "__backup_packages": {"changed": False},
             "ansible_python_interpreter": "{{ ansible_playbook_python }}",
         }
-        for directory in (self.programs, place / "bin", place / "metrics", place / "store/db_g1/sets", place / "store/db_g1/files"):
+        for directory in (
+            self.programs,
+            place / "bin",
+            place / "metrics",
+            place / "store/db_g1/sets",
+            place / "store/db_g1/files",
+        ):
             directory.mkdir(parents=True)
         rules = {
             "exec backup_* holdfast backup collect *": json.dumps(COLLECTED),
@@ -51,7 +57,9 @@ class Host:
             "run * verify *": json.dumps(VERIFIED),
         }
         Stub(place / "bin/docker", rules)
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "RESTIC_", "AWS_"))}
+        self.env = {
+            name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "RESTIC_", "AWS_"))
+        }
         self.env |= {"PATH": f"{place}/bin:{ROOT}/.venv/bin:{os.environ['PATH']}", "CACHE_DIRECTORY": f"{place}/cache"}
 
     def _restore(self, call: Call) -> str:
@@ -84,15 +92,29 @@ class Host:
         settings = {"log_hosts": [], "metrics_directory": f"{self.place}/metrics"} | settings
         (self.place / "settings.json").write_text(json.dumps(settings))
         (self.place / "password").write_text(PASSWORD)
-        places = {"SETTINGS": "settings.json", "STATE": "state", "PASSWORD": "password", "LOCK": "lock", "SCRATCH": "scratch"}
+        places = {
+            "SETTINGS": "settings.json",
+            "STATE": "state",
+            "PASSWORD": "password",
+            "LOCK": "lock",
+            "SCRATCH": "scratch",
+        }
         for constant, file in (places | {"PUBLIC": "public.pem", "RECORDS": "records"}).items():
             monkeypatch.setattr(module, constant, self.place / file, raising=False)
         monkeypatch.setattr(module, "ACCESS", str(self.access), raising=False)
         monkeypatch.setattr(module, "RESTIC", str(self.programs / "holdfast-restic"), raising=False)
-        monkeypatch.setattr(module, "ELSEWHERE", [str(self.programs / "holdfast-restic"), str(self.access)], raising=False)
+        monkeypatch.setattr(
+            module, "ELSEWHERE", [str(self.programs / "holdfast-restic"), str(self.access)], raising=False
+        )
         return module
 
     def backup(self, monkeypatch: Any) -> int:
         """Run the timer's backup job for db_g1, and return its exit code."""
-        settings = {"host": "a1", "data": "/nowhere", "store": f"{self.place}/store", "census_hours": 20, "local_hours": 72}
+        settings = {
+            "host": "a1",
+            "data": "/nowhere",
+            "store": f"{self.place}/store",
+            "census_hours": 20,
+            "local_hours": 72,
+        }
         return int(self.program("holdfast-backup", monkeypatch, **settings).main("db_g1"))

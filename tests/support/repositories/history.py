@@ -1,8 +1,8 @@
 """Adds days of backups to a restic repository within seconds. Running restic that often would take an hour.
 
-Like a real backup, each adds a snapshot, an index, a pack of trees, and a pack with one set and one piece. Its snapshot lists only those
-two files. The next real backup of the store finds every file already uploaded, so restoring it reads all the packs.
-The format is that of restic's doc/design.rst.
+Like a real backup, each adds a snapshot, an index, a pack of trees, and a pack with one set and one piece. Its snapshot
+lists only those two files. The next real backup of the store finds every file already uploaded, so restoring it reads
+all the packs. The format is that of restic's doc/design.rst.
 """
 
 import base64
@@ -45,19 +45,35 @@ class History:
 
     def restic(self, *arguments: str | Path) -> bytes:
         command = [ROOT / ".venv/bin/restic", "--no-cache", "--quiet", "--repo", self.repository, *arguments]
-        return subprocess.run(command, env={"RESTIC_PASSWORD": self._password, "TZ": "UTC"}, check=True, stdout=subprocess.PIPE).stdout
+        return subprocess.run(
+            command, env={"RESTIC_PASSWORD": self._password, "TZ": "UTC"}, check=True, stdout=subprocess.PIPE
+        ).stdout
 
     def add(self, store: Path, count: int = THREE_DAYS) -> list[float]:
-        """Write backups of the node `store.name` to `store` and the repository. Returns their times, which end two hours ago."""
+        """Write backups of the node `store.name` to `store` and the repository.
+
+        Returns their times, which end two hours ago.
+        """
         started, size = int(time.time()) - 7200 - count * INTERVAL_SECONDS, WRITTEN_BYTES * INTERVAL_SECONDS
         chain, times = f"{moments.stamp(started)}-000000", []
         (store / "files" / chain).mkdir(parents=True)
         for number in range(count):
             first, data = started + number * INTERVAL_SECONDS, os.urandom(size)
-            marks = tuple((first + second, number * size + second * WRITTEN_BYTES) for second in range(INTERVAL_SECONDS))
+            marks = tuple(
+                (first + second, number * size + second * WRITTEN_BYTES) for second in range(INTERVAL_SECONDS)
+            )
             piece = sets.Piece(chain, INCR, number * size, (number + 1) * size, digest(data), marks)
             backup_set = sets.Set(
-                first + INTERVAL_SECONDS, store.name, (chain, None, (INCR,)), piece.end, (), (), (piece,), (), None, FACTS
+                first + INTERVAL_SECONDS,
+                store.name,
+                (chain, None, (INCR,)),
+                piece.end,
+                (),
+                (),
+                (piece,),
+                (),
+                None,
+                FACTS,
             )
             (store / "files" / piece.path).write_bytes(data)
             self._upload(
@@ -69,9 +85,15 @@ class History:
         return times
 
     def prepend(self, place: Path, count: int = THREE_DAYS) -> None:
-        """Give each node a new snapshot: the content of its newest one, plus `count` earlier backups. The stores are rebuilt in `place`."""
+        """Give each node a new snapshot: the content of its newest one, plus `count` earlier backups.
+
+        The stores are rebuilt in `place`.
+        """
         for snapshot in json.loads(self.restic("snapshots", "--json", "--latest=1")):
-            store, when = place / snapshot["tags"][0], time.gmtime(datetime.fromisoformat(snapshot["time"]).timestamp() + 1)
+            store, when = (
+                place / snapshot["tags"][0],
+                time.gmtime(datetime.fromisoformat(snapshot["time"]).timestamp() + 1),
+            )
             self.restic("restore", f"{snapshot['id']}:{os.path.commonpath(snapshot['paths'])}", "--target", store)
             self.add(store, count)
             marks = [f"--host={self.repository.name}", f"--tag={store.name}", time.strftime("--time=%F %T", when)]
@@ -82,12 +104,21 @@ class History:
 
         def node(path: Path) -> dict:
             if path in files:
-                return {"type": "file", "mode": 0o600, "size": path.stat().st_size, "content": [digest(path.read_bytes())]}
+                return {
+                    "type": "file",
+                    "mode": 0o600,
+                    "size": path.stat().st_size,
+                    "content": [digest(path.read_bytes())],
+                }
             names = sorted({file.parts[len(path.parts)] for file in files if file.is_relative_to(path)})
             trees.append(json.dumps({"nodes": [{"name": name, **node(path / name)} for name in names]}).encode())
             return {"type": "dir", "mode": 1 << 31 | 0o700, "subtree": digest(trees[-1])}
 
-        snapshot = {"time": datetime.fromtimestamp(when, UTC).isoformat(), "tree": node(Path("/"))["subtree"], "tags": [store.name]}
+        snapshot = {
+            "time": datetime.fromtimestamp(when, UTC).isoformat(),
+            "tree": node(Path("/"))["subtree"],
+            "tags": [store.name],
+        }
         snapshot |= {"hostname": self.repository.name, "paths": [f"{store}/files", f"{store}/sets"]}
         index = {"packs": [self._pack("data", [file.read_bytes() for file in files]), self._pack("tree", trees)]}
         for directory, content in (("index", index), ("snapshots", snapshot)):

@@ -116,7 +116,12 @@ class Sshd(Server):
         self.key, self.known = self.place / "host_key", self.place / "authorized_keys"
         self.public = new_key(self.key)
         self.known.write_text(self.nobody)
-        lines = [f"Port {self.port}", f"ListenAddress {address}", f"HostKey {self.key}", f"AuthorizedKeysFile {self.known}"]
+        lines = [
+            f"Port {self.port}",
+            f"ListenAddress {address}",
+            f"HostKey {self.key}",
+            f"AuthorizedKeysFile {self.known}",
+        ]
         lines += ["StrictModes no", "PidFile none", "PasswordAuthentication no", "KbdInteractiveAuthentication no"]
         lines += ["Subsystem sftp internal-sftp", "ForceCommand internal-sftp"]
         # Copied because that user may have no access to the checkout, for example in a private home directory.
@@ -150,7 +155,10 @@ class Sshd(Server):
 
 
 class S3(Server):
-    """rclone's S3 server over TLS. A bucket is a directory. It checks request signatures, but has no bucket policies."""
+    """rclone's S3 server over TLS.
+
+    A bucket is a directory. It checks request signatures, but has no bucket policies.
+    """
 
     identity_error, refused = "certificate signed by unknown authority", "Access Key Id you provided does not exist"
     nobody = "nobody,nothing\n"

@@ -121,7 +121,9 @@ class Node:
     def start(self, wait: bool = True, default: str = "user default off resetpass ~* &* +@all") -> None:
         acl = self.directory / "users.acl"
         digest = hashlib.sha256(PASSWORD.encode()).hexdigest()
-        acl.write_text(f"{default}\n{service_acl().replace('<sha256>', digest)}\nuser tester on >{PASSWORD} ~* &* +@all\n")
+        acl.write_text(
+            f"{default}\n{service_acl().replace('<sha256>', digest)}\nuser tester on >{PASSWORD} ~* &* +@all\n"
+        )
         (self.directory / "data").mkdir(exist_ok=True)
         config = [
             f"aclfile {acl}",

@@ -86,7 +86,9 @@ def verified(lines: Lines, lost: dict[str, list[int]] | None = None) -> Lines:
 
 def ended(lines: Lines, at_second: float = 31.0) -> Lines:
     requests = sum(1 for r in lines.records if r and r["type"] == "request")
-    lines.records.append({"type": "end", "reason": "SIGTERM", "m1": MONO + at_second, "requests": requests, "cpu_seconds": 1.0})
+    lines.records.append(
+        {"type": "end", "reason": "SIGTERM", "m1": MONO + at_second, "requests": requests, "cpu_seconds": 1.0}
+    )
     return lines
 
 

@@ -49,7 +49,9 @@ def linearizable(history: list[Op]) -> bool:
     read = {op.value for op in history if op.kind == "read"} - {None}
     certain = [op for op in history if op.end != INFINITY or op.value in read]
     optional = sorted((op for op in history if op.end == INFINITY and op.value not in read), key=lambda op: op.start)
-    numbered = {i: v for i, op in enumerate(certain) if op.kind == "write" and (v := op.version or versions.get(op.value))}
+    numbered = {
+        i: v for i, op in enumerate(certain) if op.kind == "write" and (v := op.version or versions.get(op.value))
+    }
     if len(set(numbered.values())) < len(numbered):
         return False
     named = {None, *(op.expects for op in history)}

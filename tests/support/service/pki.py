@@ -16,7 +16,9 @@ def authority(root: Path, name: str) -> Path:
     """Create a CA as ``name``.crt and ``name``.key. Return their path without the extension."""
     key, cert = str(root / f"{name}.key"), str(root / f"{name}.crt")
     extension = "keyUsage=critical,keyCertSign,cRLSign"
-    openssl("req", "-x509", *P256, "-days", "2", "-keyout", key, "-out", cert, "-subj", f"/CN={name}", "-addext", extension)
+    openssl(
+        "req", "-x509", *P256, "-days", "2", "-keyout", key, "-out", cert, "-subj", f"/CN={name}", "-addext", extension
+    )
     return root / name
 
 

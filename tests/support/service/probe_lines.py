@@ -33,7 +33,9 @@ class Lines:
             }
         ]
 
-    def write(self, seq: int, at: float, outcome: str = "ok", seconds: float = 0.01, mode: str = "cp", **more: Any) -> None:
+    def write(
+        self, seq: int, at: float, outcome: str = "ok", seconds: float = 0.01, mode: str = "cp", **more: Any
+    ) -> None:
         self._request("write", at, outcome, seconds, mode, {"seq": seq, "key": LAYOUT.key(f"a-{mode}", seq), **more})
 
     def read(

@@ -68,7 +68,9 @@ class Restorable(Region):
 
     def command(self, *words: str) -> str:
         """Run a `holdfast` command and return its output, whatever its exit code."""
-        done = subprocess.run([loaded(), "-m", "holdfast", *words], env=self.env("cp"), capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [loaded(), "-m", "holdfast", *words], env=self.env("cp"), capture_output=True, text=True, timeout=60
+        )
         return done.stdout + done.stderr
 
     def holding(self, text: str) -> list[str]:

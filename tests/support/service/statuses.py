@@ -11,7 +11,9 @@ NAMES = ("a", "b", "c")
 AWAY = Status(False, "connect")
 
 
-def primary(node: str, region: str = "west", epoch: int = 1, state: str = MEMBER, confirmed: bool = True, **more: object) -> Status:
+def primary(
+    node: str, region: str = "west", epoch: int = 1, state: str = MEMBER, confirmed: bool = True, **more: object
+) -> Status:
     guard = Guard(state, region, node, epoch, 1, f"inc-{node}")
     made = Status(True, guard=guard, run_id=f"run-{node}", confirmed=f"run-{node}" if confirmed else "an older run")
     return replace(made, **more)  # type: ignore[arg-type]

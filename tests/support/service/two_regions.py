@@ -33,7 +33,9 @@ class Region(Cluster):
         peers = ",".join(f"{n}=127.0.0.1:{port}" for n, port in self.peers.items())
         return super().env(mode, local, **{"REGION": self.name, "PEER_NODES": peers, **self.settings, **extra})
 
-    def region(self, *arguments: str, launch: tuple[str, ...] | None = None, **extra: str) -> tuple[int, dict[str, Any], str]:
+    def region(
+        self, *arguments: str, launch: tuple[str, ...] | None = None, **extra: str
+    ) -> tuple[int, dict[str, Any], str]:
         done = subprocess.run(
             [*program(launch), "region", *arguments],
             env=self.env("cp", **extra),

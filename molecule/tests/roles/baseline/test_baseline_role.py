@@ -11,8 +11,20 @@ from tests.support.programs import succeeded
 @pytest.fixture
 def ssh(instance, address):
     def login(user, *options, key=instance["ansible_ssh_private_key_file"]):
-        command = ["ssh", "-F", "none", *shlex.split(instance["ansible_ssh_common_args"]), "-o", "BatchMode=yes", "-i", key, *options]
-        return subprocess.run([*command, f"{user}@{address}", "sudo id -un"], capture_output=True, text=True, timeout=60)
+        command = [
+            "ssh",
+            "-F",
+            "none",
+            *shlex.split(instance["ansible_ssh_common_args"]),
+            "-o",
+            "BatchMode=yes",
+            "-i",
+            key,
+            *options,
+        ]
+        return subprocess.run(
+            [*command, f"{user}@{address}", "sudo id -un"], capture_output=True, text=True, timeout=60
+        )
 
     return login
 
@@ -29,7 +41,9 @@ def test_root_cannot_log_in_even_with_an_authorized_key(host, ssh):
 
 
 def test_failed_logins_do_not_block_the_admin_network(ssh, tmp_path):
-    """By default, OpenSSH blocks an address after failed logins, which would also lock out runbooks run from that address."""
+    """By default, OpenSSH blocks an address after failed logins, which would also lock out runbooks run from that
+    address.
+    """
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "wrong"], check=True)
     for _ in range(7):
         assert "Permission denied" in ssh("admin", key=tmp_path / "wrong").stderr

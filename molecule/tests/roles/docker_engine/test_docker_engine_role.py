@@ -34,7 +34,8 @@ def test_container_logs_are_rotated(inspect):
 
 def test_containers_survive_a_restart_of_the_engine(host, inspect):
     before = inspect()["State"]["Pid"]
-    host.check_output("systemctl reset-failed docker && systemctl restart docker")  # the unit allows only three starts a minute
+    # the unit allows only three starts a minute
+    host.check_output("systemctl reset-failed docker && systemctl restart docker")
     assert inspect()["State"]["Pid"] == before != 0
 
 

@@ -24,7 +24,9 @@ def backend(host):
     image = host.docker("edge").inspect()["Config"]["Image"]
     aliases = " ".join(f"--network-alias app_{mode}_{number}" for mode in PORTS for number in (1, 2))
     script = f"echo '{BACKEND}' > /tmp/app.cfg && exec haproxy -n 100 -f /tmp/app.cfg"
-    container = host.check_output(f"docker run --detach --network holdfast_default {aliases} --entrypoint sh {image} -c %s", script)
+    container = host.check_output(
+        f"docker run --detach --network holdfast_default {aliases} --entrypoint sh {image} -c %s", script
+    )
     yield
     host.check_output(f"docker rm --force {container}")
 
@@ -43,13 +45,19 @@ def get(backend, address, ca_file, mode):
 def handshake(address: str, port: int, name: str | None, context: ssl.SSLContext) -> dict:
     """Returns the edge's certificate for the server name, after verifying it."""
     context.check_hostname = name is not None
-    with socket.create_connection((address, port), timeout=5) as plain, context.wrap_socket(plain, server_hostname=name) as secured:
+    with (
+        socket.create_connection((address, port), timeout=5) as plain,
+        context.wrap_socket(plain, server_hostname=name) as secured,
+    ):
         return secured.getpeercert()
 
 
 def test_instances_share_the_load_and_the_cookie_pins_a_client(get, mode):
     both = {f"a-{mode}-1", f"a-{mode}-2"}
-    assert last_answer(30, lambda: {get("/read/key").cookies.get("HOLDFAST_REPLICA") for _ in range(4)}, both.__eq__) == both
+    assert (
+        last_answer(30, lambda: {get("/read/key").cookies.get("HOLDFAST_REPLICA") for _ in range(4)}, both.__eq__)
+        == both
+    )
     for _ in range(5):
         response = get("/read/key", cookies={"HOLDFAST_REPLICA": f"a-{mode}-2"})
         assert response.ok and "Set-Cookie" not in response.headers
@@ -59,7 +67,9 @@ def test_instances_share_the_load_and_the_cookie_pins_a_client(get, mode):
 @pytest.mark.parametrize("path", ["/metrics", "/circuit-breaker", "/%6detrics", "//metrics", "/./metrics"])
 def test_internal_pages_are_not_forwarded(address, ca_file, mode, path):
     """Uses http.client, because the requests library would normalize the path."""
-    with closing(HTTPSConnection(address, PORTS[mode], timeout=5, context=ssl.create_default_context(cafile=ca_file))) as connection:
+    with closing(
+        HTTPSConnection(address, PORTS[mode], timeout=5, context=ssl.create_default_context(cafile=ca_file))
+    ) as connection:
         connection.request("GET", path)
         assert connection.getresponse().status == 404
 
@@ -83,7 +93,11 @@ def test_custom_certificate_is_served_renewed_and_removed(host, address, ca_file
 
     def serials() -> set[int]:
         try:
-            return {int(handshake(address, port, name, public)["serialNumber"], 16) for port in PORTS.values() for name in (NAME, None)}
+            return {
+                int(handshake(address, port, name, public)["serialNumber"], 16)
+                for port in PORTS.values()
+                for name in (NAME, None)
+            }
         except ssl.SSLCertVerificationError:
             return set()  # HAProxy is still reloading
 
@@ -94,7 +108,8 @@ def test_custom_certificate_is_served_renewed_and_removed(host, address, ca_file
     try:
         deploy(custom.certificate)
         assert (key_file.uid, key_file.mode) == (10003, 0o400)
-        for port in PORTS.values():  # other edges connect with the host's name, and must still get the private CA's certificate
+        # other edges connect with the host's name, and must still get the private CA's certificate
+        for port in PORTS.values():
             handshake(address, port, "instance", ssl.create_default_context(cafile=ca_file))
         assert "changed=0" in succeeded(run_role(**custom.variables)).stdout
         renewed, key = custom.intermediate.issue([NAME])

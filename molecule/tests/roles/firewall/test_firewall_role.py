@@ -21,7 +21,10 @@ def rules(host) -> str:
 
 @pytest.fixture
 def neighbour(host):
-    """Simulate another machine on the host's network, with a namespace at 192.0.2.2. Yields a function that connects from there."""
+    """Simulate another machine on the host's network, with a namespace at 192.0.2.2.
+
+    Yields a function that connects from there.
+    """
     for command in (
         "ip netns add neighbour",
         "ip link add lan0 type veth peer name eth0 netns neighbour",
@@ -45,7 +48,9 @@ def test_each_source_reaches_only_its_ports(host, address, neighbour):
 
 
 def test_containers_and_loopback_are_closed_to_neighbours(host, neighbour):
-    """Without the firewall, Docker lets a neighbouring machine reach a container's address, or a port published on 127.0.0.1."""
+    """Without the firewall, Docker lets a neighbouring machine reach a container's address, or a port published on
+    127.0.0.1.
+    """
     targets = [(host.docker("echo").inspect()["NetworkSettings"]["IPAddress"], PUBLIC), ("127.0.0.1", LOOPBACK)]
     assert [neighbour(*target) for target in targets] == [False, False]
     host.check_output("nft delete table inet holdfast")
@@ -102,7 +107,9 @@ def test_isolation_cuts_connections_and_lasts_until_rejoin(host, instance, addre
                 connection.recv(64)
         assert connects(address, 22) and not connects(address, PUBLIC) and host.run(ping).failed
         subprocess.run(["docker", "restart", instance["instance_container"]], check=True, capture_output=True)
-        assert last_answer(120, lambda: host.run("docker exec echo true").succeeded and connects(address, 22), bool, pause=1)
+        assert last_answer(
+            120, lambda: host.run("docker exec echo true").succeeded and connects(address, 22), bool, pause=1
+        )
         assert not connects(address, PUBLIC), "a reboot ended the isolation"
     finally:
         succeeded(run_role("rejoin"))

@@ -33,7 +33,9 @@ def test_certificate_is_valid_for_this_host_only(host, address, ca_file, service
 
 def test_ca_key_is_encrypted_and_stays_on_the_control_machine(host, ca_file):
     assert "ENCRYPTED" in ca_file.with_suffix(".key").read_text()
-    assert set(host.check_output("grep -rl 'PRIVATE KEY' /etc/holdfast").split()) == {f"{TLS}/{name}/tls.key" for name in OWNERS}
+    assert set(host.check_output("grep -rl 'PRIVATE KEY' /etc/holdfast").split()) == {
+        f"{TLS}/{name}/tls.key" for name in OWNERS
+    }
 
 
 def test_renewal_is_scheduled_and_runs(host):
@@ -53,6 +55,10 @@ def test_a_different_ca_is_refused_before_any_change(host, run_role, tmp_path):
     (tmp_path / "ca.pem").write_text(pem(authority.certificate))
     (tmp_path / "ca.key").write_text(pem(authority.key, passphrase))
     before = host.check_output(f"sha256sum {TLS}/*/*")
-    done = run_role(pki_ca_file=f"{tmp_path}/ca.pem", pki_ca_key_file=f"{tmp_path}/ca.key", pki_ca_passphrase=passphrase)
-    assert done.returncode == 2 and "pki_accepts_new_ca" in done.stdout and "changed=0" in done.stdout, done.stdout[-3000:]
+    done = run_role(
+        pki_ca_file=f"{tmp_path}/ca.pem", pki_ca_key_file=f"{tmp_path}/ca.key", pki_ca_passphrase=passphrase
+    )
+    assert done.returncode == 2 and "pki_accepts_new_ca" in done.stdout and "changed=0" in done.stdout, done.stdout[
+        -3000:
+    ]
     assert host.check_output(f"sha256sum {TLS}/*/*") == before

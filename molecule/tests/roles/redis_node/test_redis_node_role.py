@@ -45,7 +45,9 @@ def test_plain_text_gets_no_reply(address):
 
 def test_client_needs_a_certificate(address, ca_file):
     context = ssl.create_default_context(cafile=ca_file)
-    with context.wrap_socket(socket.create_connection((address, 6379), timeout=5), server_hostname=address) as connection:
+    with context.wrap_socket(
+        socket.create_connection((address, 6379), timeout=5), server_hostname=address
+    ) as connection:
         with pytest.raises(ssl.SSLError, match="CERTIFICATE_REQUIRED"):
             connection.recv(64)
 
@@ -58,7 +60,11 @@ def test_acknowledged_write_survives_a_crash(host):
 
 @pytest.mark.parametrize(
     ("prepare", "reason"),
-    [("true", "has no .node-id"), ("echo db_g9 > /data/.node-id", "belongs to db_g9"), ("echo db_g1 > /data/.node-id", "is gone")],
+    [
+        ("true", "has no .node-id"),
+        ("echo db_g9 > /data/.node-id", "belongs to db_g9"),
+        ("echo db_g1 > /data/.node-id", "is gone"),
+    ],
     ids=["empty directory", "another node's directory", "no append-only file"],
 )
 def test_node_refuses_to_start_without_its_data(host, prepare, reason):

@@ -14,10 +14,16 @@ from pathlib import Path
 place = Path("/etc/holdfast/backup/restic/repository").read_text()
 user, password, server = re.match(r"rest:https://([^:]+):([^@]+)@([^/]+)/", place).groups()
 trust = ssl.create_default_context(cafile="/etc/holdfast/backup/restic/ca.pem")
-known = {} if "stranger" in sys.argv else {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
+known = (
+    {}
+    if "stranger" in sys.argv
+    else {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
+)
 for line in sys.stdin:
     method, path = line.split()
-    request = urllib.request.Request(f"https://{server}/{path}", data=b"x" if method == "POST" else None, method=method, headers=known)
+    request = urllib.request.Request(
+        f"https://{server}/{path}", data=b"x" if method == "POST" else None, method=method, headers=known
+    )
     try:
         status = urllib.request.urlopen(request, timeout=10, context=trust).status
     except urllib.error.HTTPError as refused:

@@ -4,7 +4,9 @@ import json
 import socket
 import subprocess
 
-pid = subprocess.run(["docker", "inspect", "-f", "{{.State.Pid}}", "edge"], capture_output=True, text=True).stdout.strip()
+pid = subprocess.run(
+    ["docker", "inspect", "-f", "{{.State.Pid}}", "edge"], capture_output=True, text=True
+).stdout.strip()
 link = socket.socket(socket.AF_UNIX)
 link.connect(f"/proc/{pid}/root/run/haproxy/admin.sock")
 link.sendall(b"show stat\n")
