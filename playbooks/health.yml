@@ -1,23 +1,29 @@
-# Reports problems on all hosts, the most severe first, each with the command to run next. Read-only; exits with 2 if there are any.
+# Reports problems on all hosts, the most severe first, each with the command to run next. Read-only; exits with 2 if
+# there are any.
 #   holdfast-deploy health -i INVENTORY
 - name: Collect the hosts' health reports
   hosts: zones
   gather_facts: false
   become: true
   tags: always
-  vars: {region_probe_hosts: []}
+  vars:
+    region_probe_hosts: []
   tasks:
     - name: Record the monitors to query if no host reports
       ansible.builtin.set_fact:
-        health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}, public) if monitoring_readers else none }}"
+        health_monitors: >-
+          {{ monitoring_readers | combine({'ca_file': monitoring_ca_file}, public) if monitoring_readers else none }}
       vars:
         public: "{{ {'addresses': urls} if urls and monitoring_asked != exporters_monitors else {} }}"
-        urls: "{{ monitoring_asked | map(attribute='address') | map('regex_replace', '.+', 'https://\\g<0>:9090') | list }}"
+        urls: >-
+          {{ monitoring_asked | map(attribute='address') | map('regex_replace', '.+', 'https://\g<0>:9090') | list }}
       run_once: true
       no_log: true
 
     - name: Skip the hosts that are down
-      ansible.builtin.import_role: {name: region, tasks_from: skip_down}
+      ansible.builtin.import_role:
+        name: region
+        tasks_from: skip_down
       ignore_unreachable: true  # unreachable hosts are reported as findings, and must not change Ansible's exit code
 
     - name: Run holdfast health
@@ -40,7 +46,9 @@
     health_page_file: "{{ health_any.evidence_directory }}/health.html"
     health_results: "{{ groups.zones | map('extract', hostvars) | map(attribute='health_seen', default={}) }}"
     health_regions: "{{ groups.zones | map('extract', hostvars, 'region') }}"
-    health_addresses: "{{ groups.zones | map('extract', hostvars, 'address') + groups.zones | map('extract', hostvars, 'public_address') }}"
+    health_addresses: >-
+      {{ groups.zones | map('extract', hostvars, 'address')
+      + groups.zones | map('extract', hostvars, 'public_address') }}
     health_input:
       hosts: "{{ dict(groups.zones | zip(health_results | map('stdout_json'))) }}"
       errors: "{{ dict(groups.zones | zip(health_results | map('error_text', 'SSH timed out'))) }}"
@@ -83,5 +91,7 @@
     - name: Assert that there are no problems
       ansible.builtin.assert:
         that: health_report.rc == 0
-        fail_msg: "{{ 'Critical problems' if health_report.rc == 4 else 'Warnings' }} found. See the report above for the commands to run."
+        fail_msg: >-
+          {{ 'Critical problems' if health_report.rc == 4 else 'Warnings' }} found.
+          See the report above for the commands to run.
         quiet: true

@@ -8,7 +8,9 @@
   tags: always
   tasks:
     - name: Check and record the checkout
-      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: deployed
 
 - name: Compare the change with the running hosts
   hosts: zones:operations
@@ -121,7 +123,11 @@
   tags: [pki]
   tasks:
     - name: Install the edges' key for ACME
-      ansible.builtin.include_role: {name: acme, tasks_from: edge, apply: {tags: [pki]}}
+      ansible.builtin.include_role:
+        name: acme
+        tasks_from: edge
+        apply:
+          tags: [pki]
       when: acme_names | length > 0
 
 - name: Set up audit log collection
@@ -134,5 +140,6 @@
       ansible.builtin.include_role:
         name: logs
         tasks_from: collect
-        apply: {tags: [logs]}
+        apply:
+          tags: [logs]
       when: inventory_hostname in monitors_there

@@ -4,13 +4,16 @@
   become: true
   vars:
     images_holders: >-
-      {{ groups.zones | difference(groups.operations) | map('extract', hostvars) | selectattr('preflight_passed', 'defined')
+      {{ groups.zones | difference(groups.operations) | map('extract', hostvars)
+      | selectattr('preflight_passed', 'defined')
          | map(attribute='inventory_hostname') | list }}
     images_list:
       - {name: redis_node, context: "{{ playbook_dir }}/../roles/redis_node/files/image"}
       - name: app
         context: "{{ playbook_dir }}/../app"
-        version: "{{ lookup('ansible.builtin.file', playbook_dir ~ '/../app/src/holdfast/__init__.py') | regex_search('[0-9]+[.][0-9][^\"]*') }}"
+        version: >-
+          {{ lookup('ansible.builtin.file', playbook_dir ~ '/../app/src/holdfast/__init__.py')
+          | regex_search('[0-9]+[.][0-9][^"]*') }}
       - {name: edge, context: "{{ playbook_dir }}/../roles/edge/files/image"}
   pre_tasks:
     - name: Check the checkout

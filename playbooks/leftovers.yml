@@ -1,4 +1,5 @@
-# Lists leftovers on the hosts that no longer belong to a node, with size and age. Removes only the entries you name, exactly as listed:
+# Lists leftovers on the hosts that no longer belong to a node, with size and age. Removes only the entries you name,
+# exactly as listed:
 #   holdfast-deploy leftovers -i INVENTORY
 #   holdfast-deploy leftovers -i INVENTORY -e '{"remove": ["lab-a1 directory /srv/holdfast/redis/db_g1.before-..."]}'
 - name: List and remove leftovers
@@ -9,7 +10,10 @@
   tags: always
   tasks:
     - name: Assert that no runbook is running
-      ansible.builtin.import_role: {name: evidence, tasks_from: idle}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: idle
 
     - name: List leftovers and remove the named ones
-      ansible.builtin.import_role: {name: leftovers}
+      ansible.builtin.import_role:
+        name: leftovers

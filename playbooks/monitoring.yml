@@ -1,4 +1,5 @@
-# Deploys the exporters and monitors, if the inventory has a group monitors (or exporters_monitors, for your own Prometheus). Runs last in site.yml.
+# Deploys the exporters and monitors, if the inventory has a group monitors (or exporters_monitors, for your own
+# Prometheus). Runs last in site.yml.
 #   holdfast-deploy monitoring -i INVENTORY
 - name: Lock the deployment
   ansible.builtin.import_playbook: _lock.yml
@@ -15,33 +16,42 @@
       ansible.builtin.include_role:
         name: monitoring
         tasks_from: preflight
-        apply: {tags: [monitoring]}
+        apply:
+          tags: [monitoring]
       when: inventory_hostname in monitors_there and not preflight_passed | default(false) | bool
 
     - name: Check and record the checkout
-      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: deployed
       when: exporters_monitors | length > 0 and not preflight_passed | default(false) | bool
 
     - name: Deploy the exporters
       ansible.builtin.include_role:
         name: exporters
-        apply: {tags: [exporters]}
+        apply:
+          tags: [exporters]
       when: exporters_monitors | length > 0
 
     - name: Deploy Prometheus and Alertmanager
       ansible.builtin.include_role:
         name: monitoring
-        apply: {tags: [monitoring]}
+        apply:
+          tags: [monitoring]
       vars:
         preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
       when: inventory_hostname in monitors_there
 
     - name: Download the records of automatic failovers and scheduled restore tests
-      ansible.builtin.include_role: {name: evidence, tasks_from: collect}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: collect
       when: witness_wanted | bool or (exporters_monitors | length > 0 and inventory_hostname in groups.operations)
 
     - name: Exchange run records with the monitors
-      ansible.builtin.include_role: {name: evidence, tasks_from: share}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: share
       when: inventory_hostname in monitors_there
 
 - name: Monitor pending updates
@@ -54,7 +64,8 @@
       ansible.builtin.include_role:
         name: upkeep
         tasks_from: monitor
-        apply: {tags: [exporters, upkeep]}
+        apply:
+          tags: [exporters, upkeep]
       when: exporters_monitors | length > 0
 
 - name: Export files for an external Prometheus and Grafana
@@ -69,5 +80,9 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
     - name: Write the files on the control machine
-      ansible.builtin.include_role: {name: monitoring, tasks_from: files, apply: {run_once: true}}
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: files
+        apply:
+          run_once: true
       when: monitoring_files_directory | length > 0

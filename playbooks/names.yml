@@ -1,5 +1,5 @@
-# Deploys the name servers. Only a runbook changes which region the DNS records point to; a new or returning server adopts the records of the others. With
-# --limit, only the selected servers are consulted.
+# Deploys the name servers. Only a runbook changes which region the DNS records point to; a new or returning server
+# adopts the records of the others. With --limit, only the selected servers are consulted.
 - name: Lock the deployment
   ansible.builtin.import_playbook: _lock.yml
   vars:
@@ -13,14 +13,20 @@
   tags: [dns_failover]
   tasks:
     - name: Check and record the checkout
-      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: deployed
       when: not preflight_passed | default(false) | bool
 
     - name: Query each name server from the control machine
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
+      ansible.builtin.import_role:
+        name: dns_failover
+        tasks_from: observe
 
     - name: Query locally on servers that the control machine cannot reach
-      ansible.builtin.include_role: {name: dns_failover, tasks_from: observe_there}
+      ansible.builtin.include_role:
+        name: dns_failover
+        tasks_from: observe_there
       when: not dns_failover_observed.answers
 
     - name: Record the answers

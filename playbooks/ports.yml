@@ -1,4 +1,5 @@
-# Prints the inbound rules that your provider's security groups must allow: the same as the hosts' own firewalls. Contacts no host.
+# Prints the inbound rules that your provider's security groups must allow: the same as the hosts' own firewalls.
+# Contacts no host.
 #   holdfast-deploy ports -i INVENTORY
 - name: Print the inbound rules
   hosts: localhost

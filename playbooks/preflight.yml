@@ -21,16 +21,18 @@
       ansible.builtin.assert:
         that: backup_keys_missing | length == 0
         fail_msg: >-
-          backup_access needs {{ backup_keys_missing | join(' and ') }}. Run holdfast-deploy site in a terminal to be prompted for them,
-          or add them to the vault: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
+          backup_access needs {{ backup_keys_missing | join(' and ') }}. Run holdfast-deploy site in a terminal to be
+          prompted for them, or add them to the vault: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
         quiet: true
 
     - name: Check that no remote server is named localhost
       ansible.builtin.assert:
-        that: inventory_hostname not in ['localhost', '127.0.0.1', '::1'] or hostvars[inventory_hostname].ansible_connection | default('') == 'local'
+        that: >-
+          inventory_hostname not in ['localhost', '127.0.0.1', '::1']
+          or hostvars[inventory_hostname].ansible_connection | default('') == 'local'
         fail_msg: >-
-          A remote server is named {{ inventory_hostname }}, so the control machine's tasks, which handle the CA key and the vault, would run on it.
-          Rename it in the inventory.
+          A remote server is named {{ inventory_hostname }}, so the control machine's tasks, which handle the CA key and
+          the vault, would run on it. Rename it in the inventory.
         quiet: true
 
 - name: Connect to the hosts
@@ -51,7 +53,8 @@
   tags: always
   vars_files: [vars/reached.yml]
   vars:
-    # Check these variables' types: an unrecognized string would count as false, and a string instead of a list would be split into characters.
+    # Check these variables' types: an unrecognized string would count as false, and a string instead of a list would be
+    # split into characters.
     switches:
       - acme_accepts_terms
       - app_audit_pseudonymise
@@ -96,27 +99,40 @@
           On the command line, write -e '{"{{ invalid | first | default('') }}": ["a", "b"]}'.
         quiet: true
       vars:
-        invalid: "{{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}"
+        invalid: >-
+          {{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}
     - name: Check the load balancer's names
       ansible.builtin.assert:
-        that: load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length == 0
-        fail_msg: "load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port, such as kv.example.net."
+        that: >-
+          load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length
+          == 0
+        fail_msg: >-
+          load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port,
+          such as kv.example.net.
         quiet: true
     - name: Check the load balancer's drain time
       ansible.builtin.assert:
         that: load_balancer_drain_seconds | string is match('[0-9]+$')
-        fail_msg: "load_balancer_drain_seconds is {{ load_balancer_drain_seconds }}. Use whole seconds without a unit, such as 90."
+        fail_msg: >-
+          load_balancer_drain_seconds is {{ load_balancer_drain_seconds }}. Use whole seconds without a unit, such as
+          90.
         quiet: true
     - name: Check the certificate settings
       ansible.builtin.import_tasks: tasks/check_certificates.yml
     - name: Check that the checkout is current
-      ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: checkout
     - name: Run preflight checks for baseline
-      ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: baseline
+        tasks_from: preflight
     - name: Check the CPU architectures
       ansible.builtin.import_tasks: tasks/check_architectures.yml
     - name: Run preflight checks for firewall
-      ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: firewall
+        tasks_from: preflight
     - name: Compare the service's settings with the deployed ones
       ansible.builtin.import_role:
         name: safeguards
@@ -128,22 +144,38 @@
         tasks_from: compare
         rolespec_validate: false
     - name: Run preflight checks for network
-      ansible.builtin.import_role: {name: network, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: network
+        tasks_from: preflight
     - name: Run preflight checks for docker_engine
-      ansible.builtin.import_role: {name: docker_engine, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: docker_engine
+        tasks_from: preflight
     - name: Run preflight checks for pki
-      ansible.builtin.import_role: {name: pki, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: pki
+        tasks_from: preflight
     - name: Check that no runbook is running
-      ansible.builtin.import_role: {name: evidence, tasks_from: idle}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: idle
     - name: Run preflight checks for logs
-      ansible.builtin.import_role: {name: logs, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: logs
+        tasks_from: preflight
     - name: Run preflight checks for audit
-      ansible.builtin.import_role: {name: audit, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: audit
+        tasks_from: preflight
     - name: Run preflight checks for exporters
-      ansible.builtin.include_role: {name: exporters, tasks_from: preflight}
+      ansible.builtin.include_role:
+        name: exporters
+        tasks_from: preflight
       when: exporters_monitors | length > 0
     - name: Run preflight checks for monitoring
-      ansible.builtin.include_role: {name: monitoring, tasks_from: preflight}
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: preflight
       when: inventory_hostname in monitors_there
 
 - name: Check the operations hosts
@@ -154,12 +186,18 @@
   tags: always
   tasks:
     - name: Run preflight checks for registry
-      ansible.builtin.import_role: {name: registry, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: registry
+        tasks_from: preflight
     - name: Run preflight checks for witness
-      ansible.builtin.include_role: {name: witness, tasks_from: preflight}
+      ansible.builtin.include_role:
+        name: witness
+        tasks_from: preflight
       when: witness_here
     - name: Run preflight checks for the backup server
-      ansible.builtin.include_role: {name: backup, tasks_from: server_preflight}
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: server_preflight
       when: backup_wanted | bool
 
 - name: Check the name servers
@@ -170,7 +208,9 @@
   tags: always
   tasks:
     - name: Run preflight checks for dns_failover
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: dns_failover
+        tasks_from: preflight
 
 - name: Check the zones
   hosts: zones
@@ -180,15 +220,25 @@
   tags: always
   tasks:
     - name: Compare the inventory's regions with the deployed nodes
-      ansible.builtin.import_role: {name: region, tasks_from: recorded}
+      ansible.builtin.import_role:
+        name: region
+        tasks_from: recorded
     - name: Run preflight checks for redis_node
-      ansible.builtin.import_role: {name: redis_node, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: redis_node
+        tasks_from: preflight
     - name: Run preflight checks for app
-      ansible.builtin.import_role: {name: app, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: app
+        tasks_from: preflight
     - name: Run preflight checks for edge
-      ansible.builtin.import_role: {name: edge, tasks_from: preflight}
+      ansible.builtin.import_role:
+        name: edge
+        tasks_from: preflight
     - name: Run preflight checks for backup
-      ansible.builtin.include_role: {name: backup, tasks_from: preflight}
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: preflight
       when: backup_wanted | bool
 
 - name: Finish preflight

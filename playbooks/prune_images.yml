@@ -1,5 +1,5 @@
-# Removes the images that no container and no entry of images.lock.yml or versions.lock.yml uses, from the hosts and the registry.
-# `holdfast-deploy upkeep` runs it. Do not build images meanwhile.
+# Removes the images that no container and no entry of images.lock.yml or versions.lock.yml uses, from the hosts and the
+# registry. `holdfast-deploy upkeep` runs it. Do not build images meanwhile.
 #   holdfast-deploy prune_images -i INVENTORY [--check -v]
 - name: Remove superseded images
   hosts: zones:operations
@@ -9,13 +9,19 @@
   tags: always
   tasks:
     - name: Check that the checkout is current
-      ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: checkout
 
     - name: Check that no runbook is running
-      ansible.builtin.import_role: {name: evidence, tasks_from: idle}
+      ansible.builtin.import_role:
+        name: evidence
+        tasks_from: idle
 
     - name: Remove the images
-      ansible.builtin.import_role: {name: images, tasks_from: prune}
+      ansible.builtin.import_role:
+        name: images
+        tasks_from: prune
       vars:
         images_in_lock: "{{ images_locked.values() | select('string') | list }}"
         images_kept: "{{ images_in_lock and images_in_lock

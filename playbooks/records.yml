@@ -1,4 +1,5 @@
-# Collects the records of scheduled restore tests and automatic failovers, and exchanges all run records with the monitors.
+# Collects the records of scheduled restore tests and automatic failovers, and exchanges all run records with the
+# monitors.
 #   holdfast-deploy records -i INVENTORY
 - name: Collect and share the run records
   hosts: zones:operations:localhost  # localhost keeps the play going if all other hosts fail
@@ -10,11 +11,15 @@
     records_any: "{{ hostvars[groups.zones | first] }}"
   tasks:
     - name: Download the hosts' own records
-      ansible.builtin.include_role: {name: evidence, tasks_from: collect}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: collect
       when: inventory_hostname in records_hosts
 
     - name: Exchange run records with the monitors
-      ansible.builtin.include_role: {name: evidence, tasks_from: share}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: share
       when: inventory_hostname in records_any.evidence_records_hosts
 
     - name: Write the result for holdfast-deploy report

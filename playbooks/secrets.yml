@@ -2,7 +2,8 @@
 # `holdfast-deploy site` runs this when needed. To run it by itself:
 #   export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"
 #   holdfast-deploy secrets -i INVENTORY
-# Client tokens are written to the directory shown at the end, one per file. The vault stores their hashes, and the runbooks' own token.
+# Client tokens are written to the directory shown at the end, one per file. The vault stores their hashes, and the
+# runbooks' own token.
 - name: Generate missing secrets
   hosts: operations
   connection: local
@@ -16,7 +17,8 @@
     vault_file: "{{ inventory_dir }}/group_vars/all/vault.yml"
     tokens_dir: "{{ kept_directory }}/tokens"
     owner_file: "{{ kept_directory }}/inventory"
-    # Secrets from holdfast-deploy, as JSON: the keys of an external backup server, or the runbooks' token that move-state found.
+    # Secrets from holdfast-deploy, as JSON: the keys of an external backup server, or the runbooks' token that
+    # move-state found.
     given: "{{ lookup('ansible.builtin.env', 'HOLDFAST_GIVEN_SECRETS') | default('{}', true) | from_json }}"
     names:
       - vault_app_secret_key
@@ -51,19 +53,25 @@
 
     - name: Check the vault for weak secrets
       ansible.builtin.assert:
-        that: held[item] is undefined or (held[item] | length >= 16 and held[item] is not search('(?i)change.?me|placeholder|secret$|password$|example'))
-        fail_msg: "{{ item }} in {{ vault_file }} is shorter than 16 characters or a placeholder. Remove it with ansible-vault edit, then rerun the command."
+        that: >-
+          held[item] is undefined or (held[item] | length >= 16
+          and held[item] is not search('(?i)change.?me|placeholder|secret$|password$|example'))
+        fail_msg: >-
+          {{ item }} in {{ vault_file }} is shorter than 16 characters or a placeholder.
+          Remove it with ansible-vault edit, then rerun the command.
         quiet: true
       loop: "{{ names }}"
       run_once: true
 
-    # Inventories that shared a state directory would reuse its tokens, so staging's admin token would also work in production.
+    # Inventories that shared a state directory would reuse its tokens, so staging's admin token would also work in
+    # production.
     - name: Check that no other inventory uses the state directory
       ansible.builtin.assert:
         that: not in_use or owner == inventory_dir | realpath
         fail_msg: >-
-          {{ kept_directory }} contains the tokens or the CA of {{ owner or 'another inventory' }}. Set production_state_dir in this inventory to
-          a separate directory. If they do belong to this inventory, run: echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
+          {{ kept_directory }} contains the tokens or the CA of {{ owner or 'another inventory' }}.
+          Set production_state_dir in this inventory to a separate directory. If they do belong to this inventory, run:
+          echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
         quiet: true
       vars:
         in_use: >-
@@ -123,8 +131,8 @@
     - name: Show where the secrets are
       ansible.builtin.debug:
         msg: >-
-          The vault is {{ vault_file }}. The client tokens are in {{ tokens_dir }}. Distribute them, then delete them from this machine.
-          {{ '' if token_in_vault else 'Keep the file named runbooks.' }}
+          The vault is {{ vault_file }}. The client tokens are in {{ tokens_dir }}. Distribute them, then delete them
+          from this machine. {{ '' if token_in_vault else 'Keep the file named runbooks.' }}
       vars:
         token_in_vault: "{{ held.vault_drill_token is defined or vault_app_api_tokens is undefined }}"
       run_once: true

@@ -1,4 +1,5 @@
-# Each monitor sends a test alert through each receiver. This pages whoever is on call. Exit code 2 unless every receiver accepts it.
+# Each monitor sends a test alert through each receiver. This pages whoever is on call. Exit code 2 unless every
+# receiver accepts it.
 #   holdfast-deploy test_alert -i INVENTORY [--limit MONITOR]
 - name: Send a test alert through each receiver
   hosts: zones:operations
@@ -17,5 +18,7 @@
       run_once: true
 
     - name: Test the receivers from each monitor
-      ansible.builtin.include_role: {name: monitoring, tasks_from: test_alert}
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: test_alert
       when: inventory_hostname in monitors_there

@@ -1,4 +1,5 @@
-# Deploys the inventory's client tokens, and nothing else, to both regions at once. Fails if a host does not confirm them.
+# Deploys the inventory's client tokens, and nothing else, to both regions at once. Fails if a host does not confirm
+# them.
 #   holdfast-deploy tokens -i INVENTORY [--check]
 - name: Check the tokens
   hosts: zones

@@ -18,17 +18,25 @@
       when: inventory_hostname in monitors_there
 
     - name: Check monitoring
-      ansible.builtin.include_role: {name: monitoring, tasks_from: verify}
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: verify
       when: inventory_hostname in monitors_there
 
     - name: Download other operators' drill records
-      ansible.builtin.include_role: {name: evidence, tasks_from: share, apply: {check_mode: true}}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: share
+        apply:
+          check_mode: true
       when: inventory_hostname in monitors_there
 
     - name: Check the host
-      ansible.builtin.import_role: {name: verify}
+      ansible.builtin.import_role:
+        name: verify
       vars:
-        verify_recovery: "{{ lookup('recovery_kit', 'checklist') if inventory_hostname == groups.operations | first else {} }}"
+        verify_recovery: >-
+          {{ lookup('recovery_kit', 'checklist') if inventory_hostname == groups.operations | first else {} }}
         verify_more_items: "{{ monitoring_checklist['items'] | default([]) }}"
 
 - name: Report the checklist's results
@@ -40,11 +48,15 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
     - name: Write the report
-      ansible.builtin.import_role: {name: verify, tasks_from: report}
+      ansible.builtin.import_role:
+        name: verify
+        tasks_from: report
       vars:
         verify_hosts: "{{ (groups.zones + groups.operations) | unique }}"
         verify_any: "{{ hostvars[groups.zones | first] }}"
-        verify_node_zones: "{{ verify_any.regions[verify_any.region_active_at_first].nodes | map(attribute='host') | map('extract', hostvars, 'zone') }}"
+        verify_node_zones: >-
+          {{ verify_any.regions[verify_any.region_active_at_first].nodes | map(attribute='host')
+          | map('extract', hostvars, 'zone') }}
         verify_monitors: "{{ verify_any.monitoring_asked | map(attribute='name') | list }}"
         verify_accepted: "{{ verify_any.verify_accepted | default({}) }}"
         verify_strict: "{{ verify_any.verify_strict | default(true) }}"

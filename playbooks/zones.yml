@@ -1,4 +1,5 @@
-# Deploys one zone at a time, so that a bad change stops at the first, or all at once if no host has ever served. Override with -e rollout_hosts_at_once=N.
+# Deploys one zone at a time, so that a bad change stops at the first, or all at once if no host has ever served.
+# Override with -e rollout_hosts_at_once=N.
 - name: Lock the deployment
   ansible.builtin.import_playbook: _lock.yml
 
@@ -18,11 +19,15 @@
   tags: always
   tasks:
     - name: Assert that the inventory matches the recorded regions
-      ansible.builtin.include_role: {name: region, tasks_from: recorded}
+      ansible.builtin.include_role:
+        name: region
+        tasks_from: recorded
       when: not preflight_passed | default(false)
 
     - name: Check and record the checkout
-      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      ansible.builtin.include_role:
+        name: evidence
+        tasks_from: deployed
       when: not preflight_passed | default(false) | bool
 
 - name: Check that empty hosts do not replace a deployment
@@ -33,13 +38,20 @@
   tags: always
   tasks:
     - name: Check that no recovery is unfinished
-      ansible.builtin.import_role: {name: recovery, tasks_from: idle}
+      ansible.builtin.import_role:
+        name: recovery
+        tasks_from: idle
 
     - name: Check that a new region has no backups yet
-      ansible.builtin.include_role: {name: backup, tasks_from: unused, apply: {tags: always}}
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: unused
+        apply:
+          tags: always
       vars:
         backup_server_host: "{{ groups.operations | first }}"
-        backup_server_directory: "{{ hostvars[backup_server_host].backup_server_directory | default('/srv/holdfast/restic') }}"
+        backup_server_directory: >-
+          {{ hostvars[backup_server_host].backup_server_directory | default('/srv/holdfast/restic') }}
       when:
         - backup_wanted | bool and not ansible_check_mode and not redis_node_follows_at_first | bool
         - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
@@ -62,7 +74,8 @@
     - name: Check and order the zones
       ansible.builtin.import_tasks: tasks/order_zones.yml
 
-# Keep this play after the checks above. Otherwise empty hosts that fail them, and are then recovered from backups, would get a new deployment's data format.
+# Keep this play after the checks above. Otherwise empty hosts that fail them, and are then recovered from backups,
+# would get a new deployment's data format.
 - name: Detect the data format
   hosts: zones
   gather_facts: false
@@ -73,7 +86,8 @@
     - name: Detect and record the data format
       ansible.builtin.import_tasks: tasks/detect_data_format.yml
 
-# Join new nodes before any other node restarts, because the quorum needs their votes during a restart. If no active region is known, all nodes are new.
+# Join new nodes before any other node restarts, because the quorum needs their votes during a restart. If no active
+# region is known, all nodes are new.
 - name: Join new nodes to the quorum
   hosts: zones
   gather_facts: false
@@ -88,21 +102,28 @@
         - redis_node_voting | length < redis_node_nodes | length
       block:
         - name: Start the node
-          ansible.builtin.include_role: {name: redis_node}
+          ansible.builtin.include_role:
+            name: redis_node
 
         - name: Assign the node's identity
-          ansible.builtin.include_role: {name: app, tasks_from: join}
+          ansible.builtin.include_role:
+            name: app
+            tasks_from: join
 
         - name: Repair the node and let it vote
-          ansible.builtin.include_role: {name: restore, tasks_from: repair}
-          vars: {restore_nodes: "{{ app_joined_nodes }}"}
+          ansible.builtin.include_role:
+            name: restore
+            tasks_from: repair
+          vars:
+            restore_nodes: "{{ app_joined_nodes }}"
           when: app_joined_nodes | length > 0
 
 - name: Deploy the Redis nodes
   hosts: &in_order "{{ hostvars.localhost.rollout_first | default([]) + ['zones'] }}"
   gather_facts: false
   become: true
-  # Deploy in parallel only if every host reports that it is unused. One that is unreachable or excluded by --limit may be serving.
+  # Deploy in parallel only if every host reports that it is unused. One that is unreachable or excluded by --limit may
+  # be serving.
   serial: &at_once >-
     {{ rollout_hosts_at_once | default('100%' if hostvars is defined and groups.zones | map('extract', hostvars)
                                                  | map(attribute='redis_node_unused', default=false) is all else 1) }}
@@ -135,11 +156,18 @@
   tags: [witness]
   tasks:
     - name: Run preflight checks for witness
-      ansible.builtin.include_role: {name: witness, tasks_from: preflight, apply: {tags: [witness]}}
+      ansible.builtin.include_role:
+        name: witness
+        tasks_from: preflight
+        apply:
+          tags: [witness]
       when: witness_here and not preflight_passed | default(false) | bool
 
     - name: Start the witness
-      ansible.builtin.include_role: {name: witness, apply: {tags: [witness]}}
+      ansible.builtin.include_role:
+        name: witness
+        apply:
+          tags: [witness]
       when: witness_here
 
 - name: Bootstrap the active region
@@ -150,7 +178,9 @@
   tasks:
     # redis_node_roles is up to date: the first play read it, and it was read again on every host that started a node.
     - name: Assign identities to new nodes
-      ansible.builtin.include_role: {name: app, tasks_from: bootstrap}
+      ansible.builtin.include_role:
+        name: app
+        tasks_from: bootstrap
       when: redis_node_roles.values() | unique == ['primary']
 
 - name: Deploy the app instances and edges
@@ -187,8 +217,11 @@
   tags: [app, edge]
   tasks:
     - name: Record the version for rollback
-      ansible.builtin.import_role: {name: versions, tasks_from: note}
-      when: ansible_limit is not defined and not ansible_check_mode  # record the version only if all hosts run it; in check mode, new hosts have no Docker
+      ansible.builtin.import_role:
+        name: versions
+        tasks_from: note
+      # record the version only if all hosts run it; in check mode, new hosts have no Docker
+      when: ansible_limit is not defined and not ansible_check_mode
 
     - name: Record the checkout with its version history
       ansible.builtin.import_role:

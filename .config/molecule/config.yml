@@ -10,14 +10,16 @@ ansible:
   playbooks:
     create: ../shared/create.yml
     destroy: ../shared/destroy.yml
-    # Destroy the container in cleanup too: after a failure, `molecule test --all` runs this scenario's cleanup step but not its destroy step, only the lab's.
+    # Destroy the container in cleanup too: after a failure, `molecule test --all` runs this scenario's cleanup step but
+    # not its destroy step, only the lab's.
     cleanup: ../shared/destroy.yml
 dependency:
   name: galaxy
   enabled: false
 prerun: false
 scenario:
-  # In a run that includes the lab, Molecule skips `create` and `destroy` steps unless they have an argument, so these steps pass `container`.
+  # In a run that includes the lab, Molecule skips `create` and `destroy` steps unless they have an argument, so these
+  # steps pass `container`.
   test_sequence:
     - destroy container
     - create container

@@ -1,4 +1,5 @@
-# Pull requests run the fast stages, and main runs all stages. The proofs (long tests) run every week, one job per group.
+# Pull requests run the fast stages, and main runs all stages. The proofs (long tests) run every week, one job per
+# group.
 name: Test
 "on":
   pull_request: {}

@@ -1,5 +1,6 @@
 # A GitHub Actions workflow for a repository with the inventory in prod/. Save it as .github/workflows/upkeep.yml.
-# Secrets: VAULT_PASSWORD and SSH_KEY. Variable: HOLDFAST, what pip installs, pinned to the deployed version (git+https://...@COMMIT).
+# Secrets: VAULT_PASSWORD and SSH_KEY. Variable: HOLDFAST, what pip installs, pinned to the deployed version
+# (git+https://...@COMMIT).
 name: Upkeep
 "on":
   schedule:

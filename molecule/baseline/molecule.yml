@@ -7,5 +7,6 @@ provisioner:
       all:
         baseline_keeps_time: false
         baseline_sysctl: >-
-          {{ (lookup('ansible.builtin.file', molecule_scenario_directory ~ '/../../roles/baseline/defaults/main.yml') | from_yaml).baseline_sysctl
+          {{ (lookup('ansible.builtin.file', molecule_scenario_directory ~ '/../../roles/baseline/defaults/main.yml')
+          | from_yaml).baseline_sysctl
              | dict2items | selectattr('key', 'match', 'net[.]') | items2dict }}

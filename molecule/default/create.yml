@@ -5,13 +5,15 @@
   gather_facts: false
   tasks:
     - name: Check whether a lab already exists
-      ansible.builtin.command: {argv: ["{{ project }}/bin/lab", status, --json]}
+      ansible.builtin.command:
+        argv: ["{{ project }}/bin/lab", status, --json]
       register: before
       changed_when: false
       failed_when: before.rc not in [0, 1]
 
     - name: Create the hosts
-      ansible.builtin.command: {argv: ["{{ project }}/bin/lab", create]}
+      ansible.builtin.command:
+        argv: ["{{ project }}/bin/lab", create]
       changed_when: before.rc == 1
 
     - name: Mark the lab for removal after the tests

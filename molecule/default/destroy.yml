@@ -5,7 +5,8 @@
   gather_facts: false
   tasks:
     - name: Remove the lab
-      ansible.builtin.command: {argv: ["{{ project }}/bin/lab", down]}
+      ansible.builtin.command:
+        argv: ["{{ project }}/bin/lab", down]
       changed_when: true
       when: (project ~ '/.lab/made_by_tests') is file
   vars:

@@ -1,7 +1,8 @@
 ---
 # Tests the whole product on the lab: check mode on empty hosts (prepare), then site.yml, then tests over the network.
 # serving/test_site.py checks idempotence.
-# This scenario also creates and destroys the lab for all scenarios with shared_state, whose names must sort after "default".
+# This scenario also creates and destroys the lab for all scenarios with shared_state, whose names must sort after
+# "default".
 ansible:
   executor:
     args:

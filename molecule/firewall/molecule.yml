@@ -1,5 +1,6 @@
 ---
-# Tests role firewall on one host, in front of Docker's published ports. The "reachability" scenario tests it between the lab's hosts.
+# Tests role firewall on one host, in front of Docker's published ports. The "reachability" scenario tests it between
+# the lab's hosts.
 provisioner:
   name: ansible
   inventory:

@@ -5,5 +5,7 @@
   become: true
   pre_tasks:
     - name: Create the CA
-      ansible.builtin.import_role: {name: pki, tasks_from: ca}
+      ansible.builtin.import_role:
+        name: pki
+        tasks_from: ca
   roles: [pki]

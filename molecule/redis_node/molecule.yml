@@ -1,5 +1,6 @@
 ---
-# Tests role redis_node with three nodes on one host, because the role restarts a node only while the others form a quorum.
+# Tests role redis_node with three nodes on one host, because the role restarts a node only while the others form a
+# quorum.
 provisioner:
   name: ansible
   inventory:

@@ -17,5 +17,6 @@ all:
     images_registry_username: "{{ registry_username }}"
     images_registry_password: "{{ registry_password }}"
     images_lock_file: "{{ instance_state_directory }}/images.lock.yml"
-    images_locked: "{{ lookup('ansible.builtin.file', images_lock_file) | from_yaml if images_lock_file is file else {} }}"
+    images_locked: >-
+      {{ lookup('ansible.builtin.file', images_lock_file) | from_yaml if images_lock_file is file else {} }}
     images_sbom_directory: "{{ instance_state_directory }}/sbom"

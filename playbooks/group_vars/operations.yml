@@ -35,10 +35,12 @@ witness_service_password: "{{ redis_node_service_password }}"
 witness_service_password_previous: "{{ redis_node_service_password_previous }}"
 witness_operator_password: "{{ redis_node_operator_password }}"
 witness_operator_password_previous: "{{ redis_node_operator_password_previous }}"
-witness_region: "{{ region | default(group_names | select('match', 'region_') | first | default('') | regex_replace('^region_', '')) }}"
+witness_region: >-
+  {{ region | default(group_names | select('match', 'region_') | first | default('') | regex_replace('^region_', '')) }}
 witness_regions: "{{ regions | list }}"
 witness_clients_follow: "{{ lookup('derived', 'witness_clients_follow') }}"
-# The lists that lack the witness's entry. That happens with inventories from the first release, which override these lists.
+# The lists that lack the witness's entry. That happens with inventories from the first release, which override these
+# lists.
 witness_left_out_of: "{{ lookup('derived', 'witness_left_out_of') }}"
 witness_logins_match: >-
   {{ witness_service_password == hostvars[groups.zones | first].redis_node_service_password

@@ -3,12 +3,18 @@ region: "{{ group_names | select('match', 'region_') | first | regex_replace('^r
 region_other: "{{ regions | reject('eq', region) | first | default('') }}"
 region_nodes: "{{ regions[region].nodes }}"
 # The other region's nodes, with the addresses at which this host reaches them.
-peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}"
+peer_nodes: >-
+  {{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}
 firewall_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
-# Where this region's unreplicated writes are replayed: an edge of the other region, which is active by then. The URLs bypass DNS.
+# Where this region's unreplicated writes are replayed: an edge of the other region, which is active by then. The URLs
+# bypass DNS.
 drill_replay_urls:
-  cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_cp_port | int }}"
-  ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_ap_port | int }}"
+  cp: >-
+    https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_cp_port
+    | int }}
+  ap: >-
+    https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:{{ edge_ap_port
+    | int }}
 
 redis_node_image: "{{ images_locked.redis_node | default('') }}"
 redis_node_nodes: "{{ regions[region].nodes | selectattr('host', 'eq', inventory_hostname) }}"
@@ -23,7 +29,8 @@ redis_node_replica_password: "{{ vault_redis_node_replica_password }}"
 redis_node_backup_password: "{{ vault_redis_node_backup_password }}"
 # Only monitoring needs this password, and older vaults do not have it.
 redis_node_metrics_password: "{{ vault_redis_node_metrics_password if exporters_monitors else '' }}"
-# runbooks/rotate_secrets.yml sets these, so that nodes accept two passwords during a rotation. Otherwise they are empty.
+# runbooks/rotate_secrets.yml sets these, so that nodes accept two passwords during a rotation. Otherwise they are
+# empty.
 redis_node_service_password_previous: "{{ vault_redis_node_service_password_previous }}"
 redis_node_operator_password_previous: "{{ vault_redis_node_operator_password_previous }}"
 redis_node_replica_password_previous: "{{ vault_redis_node_replica_password_previous }}"
@@ -41,8 +48,10 @@ app_secret_key: "{{ vault_app_secret_key }}"
 app_secret_key_previous: "{{ vault_app_secret_key_previous }}"
 app_api_tokens: "{{ vault_app_api_tokens }}"
 app_witness: >-
-  {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int if witness_wanted | bool else '' }}
-# Allow 25 round trips between zones, for large values and retries of conditional writes. Use at least 1 s, and at most the 2 s that a witness allows.
+  {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int
+  if witness_wanted | bool else '' }}
+# Allow 25 round trips between zones, for large values and retries of conditional writes. Use at least 1 s, and at most
+# the 2 s that a witness allows.
 app_network_timeout_seconds: "{{ [1.0, [zone_round_trip_ms | int / 40, 2.0] | min] | max }}"
 slow_round_trip_ms: "{{ zone_round_trip_ms | int }}"
 app_failover_rpo_seconds: "{{ region_rpo_seconds | int }}"
@@ -83,10 +92,12 @@ drill_edge_port: "{{ edge_cp_port | int }}"
 drill_health_urls: ["https://{{ address }}:{{ edge_cp_port | int }}", "https://{{ address }}:{{ edge_ap_port | int }}"]
 # Per-zone URLs, so that the clients that evaluate a new version can measure each zone separately.
 drill_zones: >-
-  {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving), cp=edge_cp_port | int, ap=edge_ap_port | int) }}
+  {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving),
+  cp=edge_cp_port | int, ap=edge_ap_port | int) }}
 
 docker_engine_compose_files: >-
-  {{ ['redis_node.yaml', 'app.yaml', 'edge.yaml'] + (['backup.yaml'] if backup_wanted | bool else []) + (['exporters.yaml'] if exporters_monitors else []) }}
+  {{ ['redis_node.yaml', 'app.yaml', 'edge.yaml'] + (['backup.yaml'] if backup_wanted | bool else [])
+  + (['exporters.yaml'] if exporters_monitors else []) }}
 
 redis_node_data_directory: /srv/holdfast/redis
 backup_store_directory: /srv/holdfast/backup
@@ -119,23 +130,33 @@ upkeep_zone: "{{ zone }}"
 upkeep_urls: >-
   {{ ['https://' ~ address ~ ':' ~ edge_cp_port | int, 'https://' ~ address ~ ':' ~ edge_ap_port | int]
      if public_address != address else rotation_urls }}
-# How long clients take to leave a drained zone: DNS notices within three seconds, and cached answers last for another TTL.
+# How long clients take to leave a drained zone: DNS notices within three seconds, and cached answers last for another
+# TTL.
 upkeep_names_seconds: >-
-  {{ [7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0, load_balancer_drain_seconds | int] | max }}
+  {{ [7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0,
+  load_balancer_drain_seconds | int] | max }}
 
 leftovers_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 # Images to keep: the current ones, and those of the last three versions that are possible rollback targets.
 leftovers_images: "{{ lookup('derived', 'leftovers_images') }}"
 
-# Added to firewall_openings: access to a zone other than SSH. `any` means all sources, and `containers` this host's containers.
-client_networks: "{{ served_networks if 'any' in served_networks else [served_networks, host_networks, firewall_admin_networks] | flatten | unique }}"
-# The clients' networks. client_networks adds the host and admin networks, because other edges, monitors and runbooks connect too.
+# Added to firewall_openings: access to a zone other than SSH. `any` means all sources, and `containers` this host's
+# containers.
+client_networks: >-
+  {{ served_networks if 'any' in served_networks
+  else [served_networks, host_networks, firewall_admin_networks] | flatten | unique }}
+# The clients' networks. client_networks adds the host and admin networks, because other edges, monitors and runbooks
+# connect too.
 served_networks: [any]
 zone_openings:
   - {name: edge, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ client_networks }}"}
-  - {name: redis_node, ports: "{{ redis_node_nodes | map(attribute='port') }}", from: "{{ node_addresses + ['containers'] }}"}
+  - name: redis_node
+    ports: "{{ redis_node_nodes | map(attribute='port') }}"
+    from: "{{ node_addresses + ['containers'] }}"
 load_balancer_openings:
-  - {name: load_balancer, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ load_balancer_networks }}"}
+  - name: load_balancer
+    ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"]
+    from: "{{ load_balancer_networks }}"
 
 # Added to pki_certificates. One key and certificate per service, readable only by its container's user.
 zone_certificates:

@@ -1,5 +1,5 @@
-# --limit may select only new hosts, so compare their architecture with that of the operations host, which builds the images. If only the operations host is
-# selected, compare it with a zone host, which runs them.
+# --limit may select only new hosts, so compare their architecture with that of the operations host, which builds the
+# images. If only the operations host is selected, compare it with a zone host, which runs them.
 - name: Read the CPU architecture of a host outside the limit
   ansible.builtin.command: uname --machine
   delegate_to: "{{ item }}"
@@ -11,14 +11,16 @@
   changed_when: false
   check_mode: false
   ignore_unreachable: true
-  any_errors_fatal: false  # or an unreachable host would end the run despite ignore_unreachable, as it would with run_once
+  # or an unreachable host would end the run despite ignore_unreachable, as it would with run_once
+  any_errors_fatal: false
 
 - name: Check that all hosts have the same CPU architecture
   ansible.builtin.assert:
     that: architectures.values() | unique | length == 1
     fail_msg: >-
-      The hosts' CPU architectures differ: {{ architectures | dictsort(by='value') | map('join', '=') | join(', ') }}. All hosts run the images that
-      {{ groups.operations[0] }} builds for its own architecture. Replace the machines that differ.
+      The hosts' CPU architectures differ: {{ architectures | dictsort(by='value') | map('join', '=') | join(', ') }}.
+      All hosts run the images that {{ groups.operations[0] }} builds for its own architecture.
+      Replace the machines that differ.
     quiet: true
   vars:
     architectures_inside: "{{ ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'machine']) }}"

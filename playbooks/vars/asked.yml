@@ -1,7 +1,9 @@
-# What `holdfast-deploy site` reads from an inventory before it contacts the hosts. cli/holdfast_cli/deploy/inventory.py parses it.
+# What `holdfast-deploy site` reads from an inventory before it contacts the hosts. cli/holdfast_cli/deploy/inventory.py
+# parses it.
 asked_any: "{{ hostvars[groups.zones | first] }}"
 asked_ssh_options: >-
-  {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true) }}
+  {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection',
+  plugin_name='ssh', wantlist=true) }}
 asked:
   hosts: "{{ lookup('topology', 'connections', ssh_options=asked_ssh_options) }}"
   needs: "{{ lookup('topology', 'requirements') }}"
@@ -18,8 +20,12 @@ asked:
   token_file: "{{ drill_authorization_file }}"
   tokens_directory: "{{ rotation_handout_directory }}"
   backup_keys_missing: "{{ backup_keys_missing }}"
-  alert_keys: "{{ hostvars[monitors_there | first | default(inventory_hostname)].keys() | select('match', 'vault_alerts_') | list }}"
-  backup_host_keys_missing: "{{ backup_kind == 'sftp' and backup_accesses | map(attribute='host_keys', default=[]) | reject | list | length > 0 }}"
+  alert_keys: >-
+    {{ hostvars[monitors_there | first | default(inventory_hostname)].keys() | select('match', 'vault_alerts_')
+    | list }}
+  backup_host_keys_missing: >-
+    {{ backup_kind == 'sftp' and backup_accesses | map(attribute='host_keys', default=[]) | reject | list
+    | length > 0 }}
   shape: "{{ shape_summary }}"
   advice: "{{ shape_advice }}"
   ignored: "{{ q('ignored_input') }}"

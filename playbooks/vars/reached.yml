@@ -1,8 +1,11 @@
-# The networks that the hosts communicate with, according to the inventory. Docker's container networks must not overlap them.
+# The networks that the hosts communicate with, according to the inventory. Docker's container networks must not overlap
+# them.
 docker_engine_reached:
   - name: the addresses of the inventory's hosts
     needed: true
-    networks: "{{ lookup('topology', 'addresses', names=groups.zones + groups.operations, source=inventory_hostname) | map(attribute='address') | unique }}"
+    networks: >-
+      {{ lookup('topology', 'addresses', names=groups.zones + groups.operations, source=inventory_hostname)
+      | map(attribute='address') | unique }}
   - name: regions
     needed: true
     networks: "{{ reached_regions | map(attribute='address', default='') | unique }}"
@@ -22,4 +25,5 @@ reached_regions: >-
   {{ (regions | default({})).values() | map(attribute='nodes', default=[]) | flatten
      + (regions | default({})).values() | map(attribute='edges', default=[]) | flatten }}
 reached_name_servers: >-
-  {{ groups.name_servers | default([]) | map('extract', hostvars) | map(attribute='dns_failover_name_servers', default=[]) | flatten }}
+  {{ groups.name_servers | default([]) | map('extract', hostvars)
+  | map(attribute='dns_failover_name_servers', default=[]) | flatten }}

@@ -1,7 +1,9 @@
 # The topology summary that preflight and `holdfast-deploy site` print, as lists of lines.
-shape_backup_minutes: "{{ lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int if backup_wanted | bool else 0 }}"
+shape_backup_minutes: >-
+  {{ lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int if backup_wanted | bool else 0 }}
 shape_endpoints: >-
-  {{ load_balancer_names or (['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else drill_edge_addresses) }}
+  {{ load_balancer_names
+  or (['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else drill_edge_addresses) }}
 shape_table: >-
   {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool,
             witness=witness_host if witness_wanted | bool else '') }}
@@ -14,14 +16,17 @@ shape_risks: >-
             backup_risk=shape_backup_risk, stretched=zone_round_trip_ms | int > 0) }}
 shape_layout: "{{ shape_table + ['', shape_clients] + shape_risks }}"
 shape_summary: >-
-  {{ shape_layout + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use the runbook change_zones.'] }}
+  {{ shape_layout + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use
+  the runbook change_zones.'] }}
 
 # For lib/holdfast_ops/derived/advice.py.
 shape_regions_derived: "{{ lookup('topology', 'is_derived') }}"
 shape_unpinned: "{{ lookup('derived', 'shape_unpinned') }}"
-# Whether alerts notify anyone. Without monitors, assume that they do if exporters_monitors names the user's own Prometheus.
+# Whether alerts notify anyone. Without monitors, assume that they do if exporters_monitors names the user's own
+# Prometheus.
 shape_notifies: >-
-  {{ hostvars[monitors_there | first].monitoring_receivers | default([], true) | length > 0 if monitors_there else exporters_monitors | length > 0 }}
+  {{ hostvars[monitors_there | first].monitoring_receivers | default([], true) | length > 0 if monitors_there
+  else exporters_monitors | length > 0 }}
 shape_copy_problems: "{{ q('copied_inventory', inventory_dir, kept_directory) }}"
 shape_ports_differ: >-
   {{ groups.zones | default([]) | map('extract', hostvars, 'verify_edge_ports') | unique | length > 1 }}
@@ -33,6 +38,8 @@ shape_lines: >-
 shape_next_step: "To deploy, and after each edit of the inventory: holdfast-deploy site -i {{ inventory_dir | quote }}"
 
 backup_kind: "{{ backup_repository.split(':') | first if backup_wanted | bool else '' }}"
-backup_accesses: "{{ (groups.zones + groups.operations) | map('extract', hostvars) | map(attribute='backup_access', default={}) }}"
+backup_accesses: >-
+  {{ (groups.zones + groups.operations) | map('extract', hostvars) | map(attribute='backup_access', default={}) }}
 backup_keys_missing: >-
-  {{ lookup('topology', 'missing_backup_keys', kind=backup_kind, access=backup_access | default({}), vault=q('ansible.builtin.varnames', '^vault_backup_')) }}
+  {{ lookup('topology', 'missing_backup_keys', kind=backup_kind, access=backup_access | default({}),
+  vault=q('ansible.builtin.varnames', '^vault_backup_')) }}

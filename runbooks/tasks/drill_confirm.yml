@@ -1,10 +1,12 @@
 # For dr_failover.yml: the last steps before a drill's fault, on the standby's hosts.
 - name: Check that a name server outlives the fault
   ansible.builtin.assert:
-    that: groups.name_servers_working | default([]) | difference(drill_hosts if drill_fault in ['power', 'partition'] else []) | length > 0
+    that: >-
+      groups.name_servers_working | default([]) | difference(drill_hosts if drill_fault in ['power', 'partition']
+      else []) | length > 0
     fail_msg: >-
-      The drill was not started, because no working name server would be left to send clients to {{ to }}. Start one outside {{ region_other }}:
-      holdfast-deploy names -i INVENTORY
+      The drill was not started, because no working name server would be left to send clients to {{ to }}.
+      Start one outside {{ region_other }}: holdfast-deploy names -i INVENTORY
     quiet: true
   run_once: true
   when: groups.name_servers | default([]) | length > 0
@@ -15,7 +17,8 @@
     tasks_from: confirm
   vars:
     evidence_name: "{{ to }}"
-    evidence_plan: "{{ drill_fault | drill_region_steps(region_other, to, drill_hosts, drill_power_on_command | default('') != '') }}"
+    evidence_plan: >-
+      {{ drill_fault | drill_region_steps(region_other, to, drill_hosts, drill_power_on_command | default('') != '') }}
 
 # Phase 1 continues without hosts that become unreachable, as a real failover must.
 - name: Check that the standby has lost no host since the checks

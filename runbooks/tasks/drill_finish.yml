@@ -6,7 +6,8 @@
   vars:
     monitoring_silenced: []  # noqa: var-naming[no-role-prefix] - the last task ends the other silences
 
-# Behind a cut link, a monitor would keep paging that the active region is lost. The old region is fenced or has no lease, so this is safe.
+# Behind a cut link, a monitor would keep paging that the active region is lost. The old region is fenced or has no
+# lease, so this is safe.
 - name: Reconnect the old region's monitors
   ansible.builtin.include_role:
     name: firewall

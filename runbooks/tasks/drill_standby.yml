@@ -1,4 +1,5 @@
-# For dr_failover.yml, before a drill's fault. The plan is made again after the fault, because the epoch and the data loss depend on it.
+# For dr_failover.yml, before a drill's fault. The plan is made again after the fault, because the epoch and the data
+# loss depend on it.
 - name: Note which hosts the checks rely on
   ansible.builtin.set_fact:
     checked_hosts: "{{ ansible_play_hosts }}"

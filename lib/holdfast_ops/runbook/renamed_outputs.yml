@@ -1,4 +1,5 @@
-# The names that role outputs had in Holdfast 0.2, for operators' runbooks from that time: those without runbook_arguments.
+# The names that role outputs had in Holdfast 0.2, for operators' runbooks from that time: those without
+# runbook_arguments.
 __app_joined: "{{ app_joined_nodes }}"
 __app_version: "{{ app_host_version }}"
 __backup_drill_results: "{{ backup_drill_results }}"

@@ -38,8 +38,8 @@
     label: "{{ item.dest }}"
   register: __acme_files
 
-# Restarting the timer orders a certificate at once. A failed order does not fail the deployment: the domain may not be delegated yet, and the alert
-# AcmeOrderFails reports it.
+# Restarting the timer orders a certificate at once. A failed order does not fail the deployment: the domain may not be
+# delegated yet, and the alert AcmeOrderFails reports it.
 - name: Start the timer
   ansible.builtin.systemd_service:
     name: holdfast-acme.timer

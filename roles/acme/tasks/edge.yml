@@ -1,4 +1,5 @@
-# The edge does not read this key. holdfast-certificates-renew hands it over together with a matching certificate, so a new key causes no gap.
+# The edge does not read this key. holdfast-certificates-renew hands it over together with a matching certificate, so a
+# new key causes no gap.
 - name: Install the edges' key
   when: not ansible_check_mode or acme_key_file is file
   block:
@@ -17,7 +18,9 @@
     - name: Assert that the key was decrypted
       ansible.builtin.assert:
         that: __acme_key.rc == 0
-        fail_msg: "Cannot decrypt {{ acme_key_file }}: {{ __acme_key.stderr }}. Delete it and run holdfast-deploy site, which orders a new certificate."
+        fail_msg: >-
+          Cannot decrypt {{ acme_key_file }}: {{ __acme_key.stderr }}. Delete it and run holdfast-deploy site, which
+          orders a new certificate.
         quiet: true
 
     - name: Write the edges' key

@@ -1,4 +1,5 @@
-# Run before edge.yml, which fetches and verifies the restored chain. The client still orders a new certificate as soon as it can.
+# Run before edge.yml, which fetches and verifies the restored chain. The client still orders a new certificate as soon
+# as it can.
 - name: Create the client's state directory
   ansible.builtin.file:
     path: /var/lib/holdfast-acme

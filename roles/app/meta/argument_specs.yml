@@ -20,26 +20,42 @@ argument_specs:
         required: true
         description: All nodes of the region.
         options:
-          name: {type: str, required: true, description: Name of the node.}
-          host: {type: str, required: true, description: Inventory name of its host.}
-          address: {type: str, required: true, description: Address of the node; must be in its certificate.}
-          port: {type: int, required: true, description: TCP port (TLS) of the node.}
+          name:
+            type: str
+            required: true
+            description: Name of the node.
+          host:
+            type: str
+            required: true
+            description: Inventory name of its host.
+          address:
+            type: str
+            required: true
+            description: Address of the node; must be in its certificate.
+          port:
+            type: int
+            required: true
+            description: TCP port (TLS) of the node.
       app_peer_nodes:
         type: list
         elements: dict
         default: []
-        description: The other region's nodes, in the format of app_nodes; empty with a single region. They tell this region when it has been superseded.
+        description: >-
+          The other region's nodes, in the format of app_nodes; empty with a single region.
+          They tell this region when it has been superseded.
       app_node_access:
         type: dict
         default: {}
         description: >-
-          By node name, the SSH host (ssh) and public_address of its host, if they differ from the node's address. Recorded on the host, so that runbooks can
-          reach a machine that has left the inventory.
+          By node name, the SSH host (ssh) and public_address of its host, if they differ from the node's address.
+          Recorded on the host, so that runbooks can reach a machine that has left the inventory.
       app_changing_nodes:
         type: list
         elements: str
         default: []
-        description: Names in app_nodes that are joining or leaving. Set by runbooks/change_zones.yml; do not set it in an inventory.
+        description: >-
+          Names in app_nodes that are joining or leaving. Set by runbooks/change_zones.yml;
+          do not set it in an inventory.
       app_peer_region:
         type: str
         default: ""
@@ -71,11 +87,26 @@ argument_specs:
         required: true
         description: The clients' tokens, hashed.
         options:
-          name: {type: str, required: true, description: "Name of the client, for limits and the audit log."}
-          role: {type: str, required: true, choices: [read, write, admin], description: What the token may do.}
-          sha256: {type: str, required: true, description: "SHA-256 of the token, in hexadecimal."}
-          prefixes: {type: list, elements: str, description: "Key prefixes to which the token is limited; omit it to allow every key."}
-          rate_limit: {type: str, description: Overrides app_token_rate_limits and app_rate_limits for this token; may be `unlimited`.}
+          name:
+            type: str
+            required: true
+            description: "Name of the client, for limits and the audit log."
+          role:
+            type: str
+            required: true
+            choices: [read, write, admin]
+            description: What the token may do.
+          sha256:
+            type: str
+            required: true
+            description: "SHA-256 of the token, in hexadecimal."
+          prefixes:
+            type: list
+            elements: str
+            description: "Key prefixes to which the token is limited; omit it to allow every key."
+          rate_limit:
+            type: str
+            description: Overrides app_token_rate_limits and app_rate_limits for this token; may be `unlimited`.
       app_token_rate_limits:
         type: str
         default: ""
@@ -166,13 +197,21 @@ argument_specs:
         default: {}
         description: Prometheus servers that `holdfast health` queries for alerts; empty for none.
         options:
-          addresses: {type: list, elements: str, description: "Each Prometheus, as https://host:port."}
-          username: {type: str, description: A read-only user.}
-          password: {type: str, description: Its password.}
+          addresses:
+            type: list
+            elements: str
+            description: "Each Prometheus, as https://host:port."
+          username:
+            type: str
+            description: A read-only user.
+          password:
+            type: str
+            description: Its password.
       app_playbook_command:
         type: str
         default: ansible-playbook <playbook> -i inventories/<env>
-        description: How operators run a playbook, for the commands that `holdfast health` suggests. Its path replaces <playbook>.
+        description: >-
+          How operators run a playbook, for the commands that `holdfast health` suggests. Its path replaces <playbook>.
       app_cpus:
         type: str
         default: "1.0"

@@ -1,7 +1,8 @@
 app_host_version:
   from: version
   type: holdfast_ops.rollout.app_version.HostVersions
-  description: The version and settings that are deployed on this host (`given`) and that its variables define (`wanted`).
+  description: >-
+    The version and settings that are deployed on this host (`given`) and that its variables define (`wanted`).
 app_joined_nodes:
   from: join
   description: The nodes that were empty or recovering and have now joined.

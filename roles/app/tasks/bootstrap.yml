@@ -2,7 +2,8 @@
 # Only one host pulls the image here: a pull stalls the node's disk, which must not happen on a majority at once.
 - name: Choose the region's first available host
   ansible.builtin.set_fact:
-    __app_bootstraps: "{{ inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first }}"
+    __app_bootstraps: >-
+      {{ inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first }}
 
 - name: Bootstrap from that host
   when: __app_bootstraps
@@ -21,8 +22,8 @@
       changed_when: (__app_bootstrap.stdout | from_json).changed
       when: not ansible_check_mode
 
-    # Must run before any app instance starts with a witness configured: without this record, the instance would need a lease to serve. Older releases lack the
-    # command and exit with 2.
+    # Must run before any app instance starts with a witness configured: without this record, the instance would need a
+    # lease to serve. Older releases lack the command and exit with 2.
     - name: Record that automatic failover is off, if the witness is new
       ansible.builtin.command:
         cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 region auto off --if-new

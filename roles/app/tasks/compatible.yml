@@ -1,5 +1,5 @@
-# Sets __app_host, whose `format` is the data format for the app instances. The format is read from the host each time, so that no playbook or rollback can
-# lower it.
+# Sets __app_host, whose `format` is the data format for the app instances. The format is read from the host each time,
+# so that no playbook or rollback can lower it.
 - name: Check that the image supports the data format, the tokens and the state backend
   data_format_host:
     image: "{{ app_image }}"

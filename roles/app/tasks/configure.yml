@@ -40,7 +40,9 @@
 
 - name: Write the names that `holdfast health` puts into suggested commands
   ansible.builtin.copy:
-    content: "{{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names} | combine(__app_access) | to_json }}"
+    content: >-
+      {{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names}
+      | combine(__app_access) | to_json }}
     dest: /etc/holdfast/deployment.json
     owner: root
     group: root

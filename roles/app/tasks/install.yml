@@ -1,7 +1,8 @@
 - name: Assert that the image has a digest
   ansible.builtin.assert:
     that: app_image is search('@sha256:')
-    fail_msg: app_image has no digest. Build the images and record their digests with `holdfast-deploy images -i INVENTORY`.
+    fail_msg: >-
+      app_image has no digest. Build the images and record their digests with `holdfast-deploy images -i INVENTORY`.
     quiet: true
   when: not ansible_check_mode
 
@@ -15,4 +16,7 @@
   ansible.builtin.import_tasks: compatible.yml
 
 - name: Keep the previous image for a rollback
-  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}
+  ansible.builtin.import_role:
+    name: docker_engine
+    tasks_from: keep_images
+    rolespec_validate: false

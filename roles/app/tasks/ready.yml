@@ -1,5 +1,5 @@
-# Query each instance directly: its container can be healthy while it rejects clients, and the edge would route around it.
-# In a standby region, rejecting clients counts as ready.
+# Query each instance directly: its container can be healthy while it rejects clients, and the edge would route around
+# it. In a standby region, rejecting clients counts as ready.
 - name: Wait for each instance to be ready
   ansible.builtin.command:
     argv:
@@ -19,10 +19,10 @@
 
 - name: Assert that each instance is ready
   ansible.builtin.assert:
-    that: __app_ready.results | map(attribute='stdout', default='') | reject('search', __app_ready_pattern) | length == 0
+    that: >-
+      __app_ready.results | map(attribute='stdout', default='') | reject('search', __app_ready_pattern) | length == 0
     fail_msg: >-
-      Readiness check failed on {{ inventory_hostname }}.
-      {% for result in __app_ready.results if result.stdout | default('') is not search(__app_ready_pattern) -%}
-      {{ result.item }} is running but not ready and returned: {{ result.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) }}.
-      {% endfor %}
+      Readiness check failed on {{ inventory_hostname }}. {% for result in __app_ready.results if result.stdout
+      | default('') is not search(__app_ready_pattern) -%} {{ result.item }} is running but not ready and returned:
+      {{ result.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) }}. {% endfor %}
     quiet: true

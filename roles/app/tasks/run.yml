@@ -19,7 +19,9 @@
     - not ansible_check_mode or app_image != ''
 
 - name: Clean up after an interrupted run
-  ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}
+  ansible.builtin.include_role:
+    name: docker_engine
+    tasks_from: settled
   when: __app_plan.actions | default([]) | length > 0 and not ansible_check_mode
 
 - name: Check the image against automatic failover
@@ -48,15 +50,17 @@
       ansible.builtin.shell:
         executable: /bin/bash
         cmd: >-
-          set -o pipefail; docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Status}}'{% endraw %} | sed '/(healthy)/d'
-          | while read -r name status; do echo "$name ($status): $(docker logs --tail 1 "$name" 2>&1 | cut -c 1-300)"; done
+          set -o pipefail; docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Status}}'{% endraw %}
+          | sed '/(healthy)/d' | while read -r name status; do echo "$name ($status): $(docker logs
+          --tail 1 "$name" 2>&1 | cut -c 1-300)"; done
       register: __app_last_logs
       changed_when: false
 
     - name: Report the containers that failed to start
       ansible.builtin.fail:
         msg: >-
-          The service failed to start on {{ inventory_hostname }}. {{ __app_last_logs.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
+          The service failed to start on {{ inventory_hostname }}.
+          {{ __app_last_logs.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
           The other instances keep running. See `docker logs CONTAINER` on the host.
 
 # Remove the instances that are left over after app_replicas is lowered. Each drains before it stops.

@@ -1,6 +1,9 @@
-# Verifies that each instance runs the expected version, is healthy, has logged no error since startup, and counts its requests.
+# Verifies that each instance runs the expected version, is healthy, has logged no error since startup, and counts its
+# requests.
 - name: Read the containers' versions and status
-  ansible.builtin.command: docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Label "io.holdfast.version"}} {{.Status}}'{% endraw %}
+  ansible.builtin.command: >-
+    docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Label "io.holdfast.version"}}
+    {{.Status}}'{% endraw %}
   register: __app_containers
   changed_when: false
   check_mode: false

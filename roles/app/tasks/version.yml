@@ -1,4 +1,5 @@
-# Sets app_host_version: `given` is the version deployed on this host, `wanted` the one that its variables define. Changes nothing.
+# Sets app_host_version: `given` is the version deployed on this host, `wanted` the one that its variables define.
+# Changes nothing.
 - name: Read the deployed Compose file
   ansible.builtin.command: cat /opt/holdfast/app.yaml
   register: __app_given
@@ -8,4 +9,6 @@
 
 - name: Record the deployed and the desired version
   ansible.builtin.set_fact:
-    app_host_version: "{{ {'given': __app_given.stdout | app_version, 'wanted': lookup('ansible.builtin.template', 'app.yaml.j2') | app_version} }}"
+    app_host_version: >-
+      {{ {'given': __app_given.stdout | app_version,
+      'wanted': lookup('ansible.builtin.template', 'app.yaml.j2') | app_version} }}

@@ -12,7 +12,8 @@ __app_steps: "{{ app_replicas | int | rollout_batches(__app_replicators + __app_
 __app_replicators: "{{ ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list }}"
 
 __app_tokens: >-
-  {{ [{'rate_limit': app_token_rate_limits}] | product(app_api_tokens) | map('combine') | list if app_token_rate_limits else app_api_tokens }}
+  {{ [{'rate_limit': app_token_rate_limits}] | product(app_api_tokens) | map('combine') | list if app_token_rate_limits
+  else app_api_tokens }}
 
 __app_secrets:
   - {name: secret_key, content: "{{ app_secret_key }}"}
@@ -22,7 +23,8 @@ __app_secrets:
 # `holdfast health` reads this file on every run, so a change needs no container restart.
 __app_monitors: {name: monitors.json, content: "{{ app_monitors | to_json if app_monitors else '' }}"}
 
-# Changes with any secret, so that Compose recreates the containers. Omits the certificate and the tokens, which are reread.
+# Changes with any secret, so that Compose recreates the containers. Omits the certificate and the tokens, which are
+# reread.
 __app_hash: "{{ __app_secrets | map(attribute='content') | join('|') | hash('sha256') }}"
 
 # Matches the GET /health response of an instance that is ready, or in a standby region.

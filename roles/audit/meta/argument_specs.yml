@@ -6,6 +6,6 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          Whether the host has its own kernel. A container cannot load rules: they are only written, auditd stays off, and the checklist
-          reports it.
+          Whether the host has its own kernel. A container cannot load rules: they are only written, auditd stays off,
+          and the checklist reports it.
   preflight: *main

@@ -9,6 +9,6 @@
   ansible.builtin.assert:
     that: not audit_owns_kernel | bool or __audit_container.stdout == 'none'
     fail_msg: >-
-      audit_owns_kernel is true, but {{ inventory_hostname }} is a container ({{ __audit_container.stdout }}) and cannot load
-      audit rules. Set audit_owns_kernel to false for this host.
+      audit_owns_kernel is true, but {{ inventory_hostname }} is a container ({{ __audit_container.stdout }}) and cannot
+      load audit rules. Set audit_owns_kernel to false for this host.
     quiet: true

@@ -1,2 +1,3 @@
 # The rules in holdfast.rules, without its comments.
-__audit_rules_wanted: "{{ lookup('ansible.builtin.file', role_path ~ '/files/holdfast.rules').splitlines() | select('match', '-a ') | list }}"
+__audit_rules_wanted: >-
+  {{ lookup('ansible.builtin.file', role_path ~ '/files/holdfast.rules').splitlines() | select('match', '-a ') | list }}

@@ -5,7 +5,8 @@ argument_specs:
       backup_image: &image
         type: str
         required: true
-        description: The service's image with digest, as recorded by playbooks/images.yml. It provides `holdfast backup`.
+        description: >-
+          The service's image with digest, as recorded by playbooks/images.yml. It provides `holdfast backup`.
       backup_region:
         type: str
         required: true
@@ -16,10 +17,22 @@ argument_specs:
         required: true
         description: The nodes of this host.
         options:
-          name: {type: str, required: true, description: Name of the node.}
-          host: {type: str, required: true, description: Inventory name of the host.}
-          address: {type: str, required: true, description: Address of the node; must be in its certificate.}
-          port: {type: int, required: true, description: TCP port (TLS) of the node.}
+          name:
+            type: str
+            required: true
+            description: Name of the node.
+          host:
+            type: str
+            required: true
+            description: Inventory name of the host.
+          address:
+            type: str
+            required: true
+            description: Address of the node; must be in its certificate.
+          port:
+            type: int
+            required: true
+            description: TCP port (TLS) of the node.
       backup_redis_password:
         type: str
         required: true
@@ -28,33 +41,46 @@ argument_specs:
         type: str
         required: true
         description: >-
-          Base URL of the restic repositories, without a password: `rest:https://host:port/` (set up by entry point `server`), `s3:https://host/bucket/prefix`,
-          `sftp:user@host:/path` or `sftp://user@host:port//path`. Each host has its own repository below it.
+          Base URL of the restic repositories, without a password: `rest:https://host:port/` (set up by entry point
+          `server`), `s3:https://host/bucket/prefix`, `sftp:user@host:/path` or `sftp://user@host:port//path`.
+          Each host has its own repository below it.
       backup_access: &access
         type: dict
         default: {}
         description: >-
-          This host's credentials for an s3: or sftp: repository, from the vault. Operations hosts have separate credentials with permission to delete.
+          This host's credentials for an s3: or sftp: repository, from the vault.
+          Operations hosts have separate credentials with permission to delete.
         options:
-          s3_key_id: {type: str, description: "For s3:, the access key ID."}
-          s3_secret_key: {type: str, description: "For s3:, the secret access key."}
-          ssh_key: {type: str, description: "For sftp:, the text of a private SSH key without a passphrase."}
+          s3_key_id:
+            type: str
+            description: "For s3:, the access key ID."
+          s3_secret_key:
+            type: str
+            description: "For s3:, the secret access key."
+          ssh_key:
+            type: str
+            description: "For sftp:, the text of a private SSH key without a passphrase."
           host_keys:
             type: list
             elements: str
-            description: For sftp:, the server's public host keys, as in its /etc/ssh/ssh_host_*_key.pub. Any other key is rejected.
+            description: >-
+              For sftp:, the server's public host keys, as in its /etc/ssh/ssh_host_*_key.pub.
+              Any other key is rejected.
       backup_repository_password: &repository_password
         type: str
         required: true
-        description: restic's encryption password. Backups are unreadable without it, so keep a copy outside both regions.
+        description: >-
+          restic's encryption password. Backups are unreadable without it, so keep a copy outside both regions.
       backup_server_secret: &server_secret
         type: str
         required: true
-        description: With `rest:`, the secret from which each host's server password is derived. It is never sent to a host.
+        description: >-
+          With `rest:`, the secret from which each host's server password is derived. It is never sent to a host.
       backup_ca_file: &ca_file
         type: path
         required: true
-        description: PEM file on the control machine with the CA of the server's certificate. Empty to use only the system CAs.
+        description: >-
+          PEM file on the control machine with the CA of the server's certificate. Empty to use only the system CAs.
       backup_trusts_system_cas: &system_cas
         type: bool
         default: false
@@ -70,11 +96,14 @@ argument_specs:
       backup_aof_minutes:
         type: int
         default: 4
-        description: Maximum interval between backups, in minutes (1 to 5). This is the RPO when a disk or the key space is lost.
+        description: >-
+          Maximum interval between backups, in minutes (1 to 5). This is the RPO when a disk or the key space is lost.
       backup_census_hours:
         type: int
         default: 20
-        description: Maximum interval between censuses, which record every key's version and checksum to verify restores, in hours (1 to 23).
+        description: >-
+          Maximum interval between censuses, which record every key's version and checksum to verify restores, in hours
+          (1 to 23).
       backup_local_hours:
         type: int
         default: 72
@@ -103,7 +132,8 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: Inventory names of the hosts that upload backups. Each can only read and append to its own repository.
+        description: >-
+          Inventory names of the hosts that upload backups. Each can only read and append to its own repository.
       backup_server_port:
         type: int
         default: 8100
@@ -120,12 +150,15 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Nodes that must have recent backups and are restored in drills. Empty for all nodes in the repositories.
+        description: >-
+          Nodes that must have recent backups and are restored in drills. Empty for all nodes in the repositories.
       backup_server_log_hosts:
         type: list
         elements: str
         default: []
-        description: Inventory names of the hosts whose audit logs are archived, each in a repository nested in its own (role logs, entry point `archive`).
+        description: >-
+          Inventory names of the hosts whose audit logs are archived, each in a repository nested in its own (role logs,
+          entry point `archive`).
       backup_server_log_days:
         type: int
         default: 400
@@ -137,7 +170,9 @@ argument_specs:
       backup_server_drill_max_age_minutes:
         type: int
         default: 30
-        description: A drill of the newest backup fails if that backup is older than this, in minutes. Use several times backup_aof_minutes.
+        description: >-
+          A drill of the newest backup fails if that backup is older than this, in minutes.
+          Use several times backup_aof_minutes.
   server_preflight: *server
   log_repository:
     short_description: Create the repository for the host's audit log, nested in its backup repository
@@ -180,5 +215,6 @@ argument_specs:
       backup_drill_to:
         type: str
         required: true
-        description: Point in time such as 2026-05-01T10:14:59Z, or `newest` for the newest backup, which must then be recent.
+        description: >-
+          Point in time such as 2026-05-01T10:14:59Z, or `newest` for the newest backup, which must then be recent.
   drill_preflight: *drill

@@ -24,7 +24,9 @@
   ansible.builtin.file:
     path: "{{ __backup_access_directory }}/{{ item }}"
     state: absent
-  loop: "{{ ['ca.pem', 'system_cas', 's3_credentials', 'ssh_config', 'ssh_key', 'known_hosts'] | difference(__backup_access_files | map(attribute='name')) }}"
+  loop: >-
+    {{ ['ca.pem', 'system_cas', 's3_credentials', 'ssh_config', 'ssh_key', 'known_hosts']
+    | difference(__backup_access_files | map(attribute='name')) }}
 
 - name: Install the restic wrapper
   ansible.builtin.copy:

@@ -7,6 +7,6 @@
   ansible.builtin.assert:
     that: __backup_certificate.stat.exists or ansible_check_mode
     fail_msg: >-
-      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's group_vars/all/backup.yml and run
-      `holdfast-deploy site -i INVENTORY`.
+      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's
+      group_vars/all/backup.yml and run `holdfast-deploy site -i INVENTORY`.
     quiet: true

@@ -1,7 +1,12 @@
 # Runs a restore drill and sets backup_drill_results. One failed restore fails the drill.
 - name: Restore the backups, start them and compare every key
   ansible.builtin.command:
-    argv: [/usr/local/lib/holdfast/holdfast-backup-keep, drill, "{{ backup_drill_host }}", "{{ backup_drill_node }}", "{{ backup_drill_to }}"]
+    argv:
+      - /usr/local/lib/holdfast/holdfast-backup-keep
+      - drill
+      - "{{ backup_drill_host }}"
+      - "{{ backup_drill_node }}"
+      - "{{ backup_drill_to }}"
   register: __backup_drill
   changed_when: true
   # 1: the drill failed. The caller reports that after it has saved the evidence.

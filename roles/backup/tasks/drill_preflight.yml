@@ -1,6 +1,8 @@
 - name: Validate the point in time
   ansible.builtin.assert:
-    that: backup_drill_to == 'newest' or backup_drill_to is match('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$')
+    that: >-
+      backup_drill_to == 'newest'
+      or backup_drill_to is match('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$')
     fail_msg: to is '{{ backup_drill_to }}'. Use a UTC time such as 2026-05-01T10:14:59Z, or newest.
     quiet: true
 
@@ -14,8 +16,8 @@
   ansible.builtin.assert:
     that: backup_drill_selection | length > 0
     fail_msg: >-
-      There is no backup of node {{ backup_drill_node }} of host {{ backup_drill_host }} on {{ inventory_hostname }}. Available:
-      {{ __backup_newest | map(attribute='host') | zip(__backup_newest | map(attribute='node')) | map('join', ' ') | join(', ') or 'none' }}.
-      {{ __backup_unread | join('; ') }}
-      Choose an available backup, or run `holdfast-deploy backup -i INVENTORY` and check the holdfast-backup@ units on the hosts.
+      There is no backup of node {{ backup_drill_node }} of host {{ backup_drill_host }} on {{ inventory_hostname }}.
+      Available: {{ __backup_newest | map(attribute='host') | zip(__backup_newest | map(attribute='node'))
+      | map('join', ' ') | join(', ') or 'none' }}. {{ __backup_unread | join('; ') }} Choose an available backup, or
+      run `holdfast-deploy backup -i INVENTORY` and check the holdfast-backup@ units on the hosts.
     quiet: true

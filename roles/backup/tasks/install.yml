@@ -1,7 +1,8 @@
 - name: Assert that the image has a digest
   ansible.builtin.assert:
     that: backup_image is search('@sha256:')
-    fail_msg: backup_image has no digest. Build the images and record their digests with `holdfast-deploy images -i INVENTORY`.
+    fail_msg: >-
+      backup_image has no digest. Build the images and record their digests with `holdfast-deploy images -i INVENTORY`.
     quiet: true
   when: not ansible_check_mode
 

@@ -1,4 +1,5 @@
-# Runs on the operations host. Backs up the inventory for `holdfast-deploy fetch-inventory`. These snapshots are small, and never pruned.
+# Runs on the operations host. Backs up the inventory for `holdfast-deploy fetch-inventory`. These snapshots are small,
+# and never pruned.
 - name: Check whether the inventory can be backed up
   ansible.builtin.set_fact:
     __backup_obstacle: "{{ lookup('recovery_kit', 'obstacle') }}"
@@ -23,9 +24,13 @@
 
     - name: Upload the inventory, encrypted with the vault password
       ansible.builtin.command:
-        argv: "{{ __backup_restic + ['backup', '--host=holdfast', '--tag=' ~ __backup_digests | join(','), '--stdin', '--stdin-filename=inventory.vault'] }}"
+        argv: >-
+          {{ __backup_restic + ['backup', '--host=holdfast', '--tag=' ~ __backup_digests | join(','), '--stdin',
+          '--stdin-filename=inventory.vault'] }}
         stdin: "{{ lookup('recovery_kit', 'archive') }}"
       vars:
         __backup_digests: "{{ lookup('recovery_kit', 'digests') }}"
       changed_when: true
-      when: __backup_inventories.stdout | from_json | map(attribute='tags', default=[]) | flatten | sort != __backup_digests | sort
+      when: >-
+        __backup_inventories.stdout | from_json | map(attribute='tags', default=[]) | flatten | sort != __backup_digests
+        | sort

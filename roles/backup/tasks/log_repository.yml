@@ -1,5 +1,5 @@
-# Creates the repository for role logs' audit log archive. It lies inside the host's backup repository, so the same server and credentials
-# work for both.
+# Creates the repository for role logs' audit log archive. It lies inside the host's backup repository, so the same
+# server and credentials work for both.
 - name: Install restic
   ansible.builtin.import_tasks: restic.yml
 

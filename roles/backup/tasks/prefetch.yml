@@ -4,5 +4,7 @@
 # Nothing waits for the result: a restore downloads what is still missing, and reports any error.
 - name: Start downloading the snapshots and the index into restic's cache
   ansible.builtin.command:
-    argv: "{{ ['systemd-run', '--collect', '--property=RuntimeMaxSec=600'] + __backup_restic + ['--no-lock', 'stats', 'latest'] }}"
+    argv: >-
+      {{ ['systemd-run', '--collect', '--property=RuntimeMaxSec=600'] + __backup_restic
+      + ['--no-lock', 'stats', 'latest'] }}
   changed_when: true

@@ -1,5 +1,6 @@
-# Exit code 10 means that the repository does not exist yet. Any other error (wrong password, no response) is fatal. Without the timeout,
-# restic retries for 15 minutes. --no-lock works while the operations host prunes, and writes nothing in check mode.
+# Exit code 10 means that the repository does not exist yet. Any other error (wrong password, no response) is fatal.
+# Without the timeout, restic retries for 15 minutes. --no-lock works while the operations host prunes, and writes
+# nothing in check mode.
 - name: Check whether the repository can be opened
   ansible.builtin.command:
     argv: "{{ ['timeout', __backup_open_seconds | string] + __backup_restic + ['--no-lock', 'cat', 'config'] }}"

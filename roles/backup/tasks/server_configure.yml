@@ -59,5 +59,9 @@
     owner: root
     group: root
     mode: "0644"
-  loop: [holdfast-backup-keep.service, holdfast-backup-keep.timer, holdfast-restore-drill.service, holdfast-restore-drill.timer]
+  loop:
+    - holdfast-backup-keep.service
+    - holdfast-backup-keep.timer
+    - holdfast-restore-drill.service
+    - holdfast-restore-drill.timer
   register: __backup_server_units

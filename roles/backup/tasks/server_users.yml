@@ -1,8 +1,9 @@
-# Each host has a user that can write only to its own repository. For an unknown user, htpasswd exits without reading the password, so cat
-# drains stdin to prevent a broken pipe.
+# Each host has a user that can write only to its own repository. For an unknown user, htpasswd exits without reading
+# the password, so cat drains stdin to prevent a broken pipe.
 - name: Verify each host's password on the server
   ansible.builtin.shell:
-    cmd: htpasswd -v -i /etc/restic-rest-server/users.htpasswd {{ item | quote }}; known=$?; cat > /dev/null; exit $known
+    cmd: >-
+      htpasswd -v -i /etc/restic-rest-server/users.htpasswd {{ item | quote }}; known=$?; cat > /dev/null; exit $known
     stdin: "{{ (backup_server_secret ~ '/' ~ item) | hash('sha256') }}"
   loop: "{{ backup_server_users | union(backup_server_log_hosts) }}"
   register: __backup_password_checks
@@ -30,7 +31,9 @@
 
 - name: Remove the users of former hosts
   ansible.builtin.command: htpasswd -D /etc/restic-rest-server/users.htpasswd {{ item | quote }}
-  loop: "{{ __backup_found_users.stdout_lines | default([]) | reject('match', '^(#|$)') | difference(backup_server_users + backup_server_log_hosts) }}"
+  loop: >-
+    {{ __backup_found_users.stdout_lines | default([]) | reject('match', '^(#|$)')
+    | difference(backup_server_users + backup_server_log_hosts) }}
   changed_when: true
   notify: Restart the repository server
 

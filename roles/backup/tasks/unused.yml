@@ -1,4 +1,5 @@
-# Refuses a region's first start if it has backups: empty nodes would serve clients, and their snapshots would become the newest.
+# Refuses a region's first start if it has backups: empty nodes would serve clients, and their snapshots would become
+# the newest.
 - name: Look for the host's snapshots on the operations host
   ansible.builtin.command:
     argv: [ls, "{{ backup_server_directory }}/{{ inventory_hostname }}/snapshots"]
@@ -25,10 +26,11 @@
   ansible.builtin.assert:
     that: __backup_earlier.stdout == '' and __backup_earlier.rc != 12
     fail_msg: >-
-      {{ inventory_hostname }} is empty, but {{ __backup_repository_base }} has backups of a host of that name{{ ', under another password' if
-      __backup_earlier.rc == 12 else '' }}. No node was started and no backup was changed. To bring that data back, run `holdfast-deploy run recover -i
-      INVENTORY` with the inventory of that deployment. To start without it, set {{ 'backup_server_directory' if __backup_kind == 'rest' else
-      'backup_repository' }} to a new location.
+      {{ inventory_hostname }} is empty, but {{ __backup_repository_base }} has backups of a
+      host of that name{{ ', under another password' if __backup_earlier.rc == 12 else '' }}.
+      No node was started and no backup was changed. To bring that data back, run `holdfast-deploy run recover
+      -i INVENTORY` with the inventory of that deployment. To start without it, set
+      {{ 'backup_server_directory' if __backup_kind == 'rest' else 'backup_repository' }} to a new location.
     quiet: true
   vars:
     __backup_earlier: "{{ __backup_stored if __backup_kind == 'rest' else __backup_listed }}"

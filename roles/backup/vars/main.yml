@@ -10,8 +10,9 @@ __backup_forms:
 # Each host has its own repository below this URL.
 __backup_repository_base: "{{ backup_repository | regex_replace('/+$', '') }}"
 __backup_repository_url: >-
-  {{ __backup_repository_base | regex_replace('^rest:https://', 'rest:https://' ~ inventory_hostname ~ ':' ~ __backup_user_password ~ '@')
-  }}/{{ inventory_hostname }}{{ __backup_repository_within }}{{ '/' if __backup_kind == 'rest' else '' }}
+  {{ __backup_repository_base | regex_replace('^rest:https://', 'rest:https://' ~ inventory_hostname
+  ~ ':' ~ __backup_user_password ~ '@') }}/{{ inventory_hostname }}{{ __backup_repository_within }}{{ '/'
+  if __backup_kind == 'rest' else '' }}
 __backup_repository_within: ""
 
 __backup_sftp_user: "{{ backup_repository | regex_replace('^sftp:(//)?', '') | regex_replace('@.*$', '') }}"
@@ -20,14 +21,16 @@ __backup_sftp_host: "{{ __backup_sftp_address.split(':') | first }}"
 __backup_sftp_port: "{{ (__backup_sftp_address ~ ':').split(':')[1] or '22' }}"
 __backup_host_key: '^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp[0-9]+) AAAA[A-Za-z0-9+/]+=*( .*)?$'
 
-# The wrapper holdfast-restic and its credential files. The operations host uses many repositories, so it omits URL and password.
+# The wrapper holdfast-restic and its credential files. The operations host uses many repositories, so it omits URL and
+# password.
 __backup_programs: /usr/local/lib/holdfast
 __backup_access_directory: /etc/holdfast/backup/restic
 __backup_access_more:
   - {name: repository, content: "{{ __backup_repository_url }}"}
   - {name: password, content: "{{ backup_repository_password }}"}
 __backup_access_files: >-
-  {{ __backup_access_more + (__backup_access_ca + __backup_system_cas if __backup_has_ca else []) + __backup_access_kinds[__backup_kind] }}
+  {{ __backup_access_more + (__backup_access_ca + __backup_system_cas if __backup_has_ca else [])
+  + __backup_access_kinds[__backup_kind] }}
 __backup_system_cas: "{{ [{'name': 'system_cas', 'content': ''}] if backup_trusts_system_cas | bool else [] }}"
 __backup_has_ca: "{{ backup_ca_file != '' and __backup_kind != 'sftp' }}"
 __backup_access_ca:
@@ -50,11 +53,11 @@ __backup_access_kinds:
 
 __backup_unchecked:
   s3: >-
-    This role cannot check whether the bucket stops a compromised host from deleting or overwriting its backups. See docs/backup.md for the
-    required bucket settings.
+    This role cannot check whether the bucket stops a compromised host from deleting or overwriting its backups.
+    See docs/backup.md for the required bucket settings.
   sftp: >-
-    A compromised host can delete or overwrite its backups, because SFTP has no append-only mode. Protect them with server-side snapshots that
-    the SSH users cannot modify; see docs/backup.md.
+    A compromised host can delete or overwrite its backups, because SFTP has no append-only mode.
+    Protect them with server-side snapshots that the SSH users cannot modify; see docs/backup.md.
 
 # One mount in the container holds both directories: hard links do not cross mounts.
 __backup_mount: "{{ [backup_data_directory, backup_store_directory] | commonpath }}"
@@ -84,7 +87,8 @@ __backup_server_settings:
 
 # Tagged with a hash of its inputs, so that it is rebuilt when they change.
 __backup_restore_image: >-
-  holdfast/restore:{{ (backup_image ~ lookup('ansible.builtin.file', role_path ~ '/files/image/Dockerfile')) | hash('sha256') | truncate(12, true, '', 0) }}
+  holdfast/restore:{{ (backup_image ~ lookup('ansible.builtin.file', role_path ~ '/files/image/Dockerfile'))
+  | hash('sha256') | truncate(12, true, '', 0) }}
 
 __backup_restic: ["{{ __backup_programs }}/holdfast-restic", "{{ __backup_access_directory }}", --quiet]
 __backup_open_seconds: 60
@@ -93,7 +97,11 @@ __backup_server_more_packages:
   s3: []
   sftp: [openssh-client]
 
-# The newest backups as [{host, node, at}], the errors of unreadable repositories, and the backups that the drill selects.
-__backup_newest: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'BACKUP_NEWEST') | list }}"
-__backup_unread: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'REPOSITORY_TROUBLE') | map(attribute='why') | list }}"
+# The newest backups as [{host, node, at}], the errors of unreadable repositories, and the backups that the drill
+# selects.
+__backup_newest: >-
+  {{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'BACKUP_NEWEST') | list }}
+__backup_unread: >-
+  {{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'REPOSITORY_TROUBLE')
+  | map(attribute='why') | list }}
 backup_drill_selection: "{{ __backup_newest | backups_of(backup_drill_host, backup_drill_node) }}"

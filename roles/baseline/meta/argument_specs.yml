@@ -6,7 +6,9 @@ argument_specs:
         type: list
         elements: str
         default: "{{ firewall_admin_networks | default([]) }}"
-        description: Networks (CIDR or address) that sshd never penalizes for failed logins. Defaults to the networks that the firewall allows to use SSH.
+        description: >-
+          Networks (CIDR or address) that sshd never penalizes for failed logins.
+          Defaults to the networks that the firewall allows to use SSH.
       baseline_extra_ca_certificates:
         type: path
         default: ""
@@ -18,7 +20,9 @@ argument_specs:
       baseline_keeps_time:
         type: bool
         default: true
-        description: Whether the host runs chrony. Set to false only for hosts that share another system's clock, such as containers.
+        description: >-
+          Whether the host runs chrony. Set to false only for hosts that share another system's clock, such as
+          containers.
       baseline_known_hosts_file:
         type: path
         default: ""
@@ -26,7 +30,9 @@ argument_specs:
       baseline_operators_directory:
         type: path
         default: ""
-        description: Directory on the control machine with a file NAME.pub for each operator, whose keys are installed for the user that Ansible connects as.
+        description: >-
+          Directory on the control machine with a file NAME.pub for each operator, whose keys are installed for the user
+          that Ansible connects as.
       baseline_ntp_servers:
         type: list
         elements: str
@@ -37,17 +43,20 @@ argument_specs:
         default: auto
         choices: [auto, keep, disable]
         description: >-
-          Whether root keeps its SSH login by key and its console password. With auto it does on hosts to which Ansible connects as root, or did in an
-          earlier run. disable is refused while Ansible connects as root.
+          Whether root keeps its SSH login by key and its console password. With auto it does on hosts to which Ansible
+          connects as root, or did in an earlier run. disable is refused while Ansible connects as root.
       baseline_ssh_rollback_seconds:
         type: int
         default: 120
-        description: A change to the SSH server or to root's password is rolled back after this time, unless a new login has confirmed it.
+        description: >-
+          A change to the SSH server or to root's password is rolled back after this time, unless a new login has
+          confirmed it.
       baseline_sysctl:
         type: dict
         description: >-
-          Kernel settings by name; `*` matches every network interface, including future ones. Redis needs vm.overcommit_memory 1 to rewrite its
-          AOF under load. The IPv4 and IPv6 ip_nonlocal_bind settings are 1 unless set to 0 here.
+          Kernel settings by name; `*` matches every network interface, including future ones.
+          Redis needs vm.overcommit_memory 1 to rewrite its AOF under load. The IPv4 and IPv6 ip_nonlocal_bind settings
+          are 1 unless set to 0 here.
         default:
           vm.overcommit_memory: 1
           net.core.somaxconn: 4096

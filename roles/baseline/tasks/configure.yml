@@ -3,7 +3,11 @@
 
 - name: Read the current kernel settings
   ansible.builtin.command:
-    argv: [sysctl, --all, --pattern, "^({{ __baseline_kernel | map('regex_escape') | map('replace', '\\*', '[^.]+') | join('|') }})$"]
+    argv:
+      - sysctl
+      - --all
+      - --pattern
+      - "^({{ __baseline_kernel | map('regex_escape') | map('replace', '\\*', '[^.]+') | join('|') }})$"
   register: __baseline_kernel_current
   changed_when: false
   check_mode: false

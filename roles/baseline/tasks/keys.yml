@@ -10,8 +10,10 @@
     dest: "{{ baseline_known_hosts_file }}"
     mode: "{{ omit if baseline_known_hosts_file is file else '0644' }}"
   vars:
-    __baseline_names: "{{ ansible_play_hosts | map('extract', hostvars, '__baseline_login') | map(attribute='known_as', default='') }}"
-    __baseline_keys: "{{ ansible_play_hosts | map('extract', hostvars, '__baseline_sshd') | map(attribute='host_keys', default=[]) }}"
+    __baseline_names: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__baseline_login') | map(attribute='known_as', default='') }}
+    __baseline_keys: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__baseline_sshd') | map(attribute='host_keys', default=[]) }}
   delegate_to: localhost
   become: false
   run_once: true

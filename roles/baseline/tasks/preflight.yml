@@ -14,11 +14,14 @@
 - name: Assert that the extra CA certificates can be read on the control machine
   ansible.builtin.assert:
     that: __baseline_fault == ''
-    fail_msg: "baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}. Fix the file, or set '' for none."
+    fail_msg: >-
+      baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}.
+      Fix the file, or set '' for none.
     quiet: true
   vars:
     __baseline_fault: >-
-      {{ '' if baseline_extra_ca_certificates == '' else lookup('given_pem', baseline_extra_ca_certificates, want='faults', beside='certificates') }}
+      {{ '' if baseline_extra_ca_certificates == ''
+      else lookup('given_pem', baseline_extra_ca_certificates, want='faults', beside='certificates') }}
 
 - name: Verify that a user who logs in by password also has a key
   baseline_login:

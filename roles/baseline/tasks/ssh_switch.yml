@@ -1,11 +1,12 @@
-# The change stays only if a new login by key and a new privilege escalation succeed. Otherwise it is rolled back: at once over the
-# connection that is still open, or by a timer on the host.
+# The change stays only if a new login by key and a new privilege escalation succeed. Otherwise it is rolled back: at
+# once over the connection that is still open, or by a timer on the host.
 - name: Assert that the SSH server can be restarted safely
   ansible.builtin.assert:
     that: __baseline_sshd.obstacle == ''
     fail_msg: >-
-      Restarting sshd on {{ inventory_hostname }} would lock {{ __baseline_login.user }} out, so its settings were not changed:
-      {{ __baseline_sshd.obstacle }}. Fix /etc/ssh/sshd_config or the file in /etc/ssh/sshd_config.d, then run this again.
+      Restarting sshd on {{ inventory_hostname }} would lock {{ __baseline_login.user }} out, so its settings were not
+      changed: {{ __baseline_sshd.obstacle }}. Fix /etc/ssh/sshd_config or the file in /etc/ssh/sshd_config.d, then run
+      this again.
     quiet: true
 
 - name: Read what will change, for --check and --diff
@@ -38,7 +39,8 @@
   block:
     - name: Start the rollback timer and apply the settings
       ansible.builtin.command:
-        argv: "{{ ['/usr/local/sbin/holdfast-ssh-change', 'apply'] + (['--lock-root'] if __baseline_locks_root else []) }}"
+        argv: >-
+          {{ ['/usr/local/sbin/holdfast-ssh-change', 'apply'] + (['--lock-root'] if __baseline_locks_root else []) }}
         stdin: "{{ __baseline_sshd_config }}"
         stdin_add_newline: false
       changed_when: true
@@ -71,9 +73,9 @@
     - name: Stop and leave the rollback to the timer
       ansible.builtin.fail:
         msg: >-
-          The login settings of {{ inventory_hostname }} could not be confirmed, and are rolled back within {{ baseline_ssh_rollback_seconds }} s:
-          {{ ansible_failed_result.stderr | default('', true) or ansible_failed_result.msg }}
-          If sudo asks for root's password there, set baseline_root_login: keep.
+          The login settings of {{ inventory_hostname }} could not be confirmed, and are rolled back
+          within {{ baseline_ssh_rollback_seconds }} s: {{ ansible_failed_result.stderr | default('', true)
+          or ansible_failed_result.msg }} If sudo asks for root's password there, set baseline_root_login: keep.
 
 - name: Check whether another file overrides the new settings
   baseline_sshd:

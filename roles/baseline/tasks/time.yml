@@ -23,7 +23,8 @@
     replace: "{{ __baseline_disabled_prefix if baseline_ntp_servers else '' }}\\1"
   notify: Restart the time service
 
-# Leases tolerate clock rates that differ by 1/7. By default chrony slews by up to 1/12, and two hosts may do so in opposite directions.
+# Leases tolerate clock rates that differ by 1/7. By default chrony slews by up to 1/12, and two hosts may do so in
+# opposite directions.
 - name: Limit the slew rate
   ansible.builtin.copy:
     content: "maxslewrate {{ __baseline_max_slew_ppm }}\n"
@@ -45,5 +46,7 @@
   changed_when: true
   when:
     - not ansible_check_mode
-    - __baseline_chrony.stdout | regex_findall('(?im)^maxslewrate (.+)') | last | default('inf') | float > __baseline_max_slew_ppm
+    - >-
+      __baseline_chrony.stdout | regex_findall('(?im)^maxslewrate (.+)') | last | default('inf')
+      | float > __baseline_max_slew_ppm
   notify: Restart the time service

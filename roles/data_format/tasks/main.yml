@@ -1,4 +1,5 @@
-# Sets data_format_detected to the deployment's data format, and records it on new hosts. Never switches a deployment that is on format 1.
+# Sets data_format_detected to the deployment's data format, and records it on new hosts. Never switches a deployment
+# that is on format 1.
 - name: Read the host's data format
   data_format_host:
     nodes: "{{ data_format_nodes }}"

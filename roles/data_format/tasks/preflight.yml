@@ -3,8 +3,9 @@
   ansible.builtin.assert:
     that: __data_format_missing | length == 0
     fail_msg: >-
-      {{ __data_format_missing | join(', ') }} cannot be reached, and may have an older image that would corrupt format 2. Bring back every zone of both
-      regions, or replace it with `holdfast-deploy run replace_host`. Then run this again.
+      {{ __data_format_missing | join(', ') }} cannot be reached, and may have an older image that would corrupt
+      format 2. Bring back every zone of both regions, or replace it with `holdfast-deploy run replace_host`.
+      Then run this again.
     quiet: true
   vars:
     __data_format_missing: "{{ data_format_hosts | difference(ansible_play_hosts) | sort }}"
@@ -20,6 +21,6 @@
   ansible.builtin.assert:
     that: data_format_host_state.obstacles | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} is not ready for data format 2: {{ data_format_host_state.obstacles | join('; ') }}. Run `holdfast-deploy site -i INVENTORY`,
-      then this again.
+      {{ inventory_hostname }} is not ready for data format 2: {{ data_format_host_state.obstacles | join('; ') }}.
+      Run `holdfast-deploy site -i INVENTORY`, then this again.
     quiet: true

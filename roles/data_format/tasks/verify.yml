@@ -13,6 +13,6 @@
     that: data_format_host_state.pending | default(['unknown']) | length == 0
     fail_msg: >-
       The switch is not complete on {{ inventory_hostname }}:
-      {{ data_format_host_state.pending | default([data_format_host_state.msg | default('')]) | join('; ') }}. Indexing continues by itself. Run the same
-      command again to check.
+      {{ data_format_host_state.pending | default([data_format_host_state.msg | default('')]) | join('; ') }}.
+      Indexing continues by itself. Run the same command again to check.
     quiet: true

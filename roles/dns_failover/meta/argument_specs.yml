@@ -18,8 +18,8 @@ argument_specs:
         type: dict
         required: true
         description: >-
-          The edges of each region. Each has zone and address (IPv4), and optionally address6 and host (the name in its certificate; without host, the
-          certificate must contain the address).
+          The edges of each region. Each has zone and address (IPv4), and optionally address6 and host (the name in its
+          certificate; without host, the certificate must contain the address).
       dns_failover_initial_region:
         type: str
         required: true
@@ -34,8 +34,14 @@ argument_specs:
         required: true
         description: All name servers of the zone; two, in different regions.
         options:
-          name: {type: str, required: true, description: "Its name in NS records. A name inside the zone also gets an A record."}
-          address: {type: str, required: true, description: Its IPv4 address.}
+          name:
+            type: str
+            required: true
+            description: "Its name in NS records. A name inside the zone also gets an A record."
+          address:
+            type: str
+            required: true
+            description: Its IPv4 address.
       dns_failover_bind_address:
         type: str
         required: true
@@ -47,7 +53,8 @@ argument_specs:
       dns_failover_routes:
         type: dict
         default: {}
-        description: Maps the public address of an edge or name server to the private one that this host must use instead.
+        description: >-
+          Maps the public address of an edge or name server to the private one that this host must use instead.
       dns_failover_ca_file:
         type: str
         required: true
@@ -67,7 +74,8 @@ argument_specs:
       dns_failover_check_interval_seconds:
         type: int
         default: 1
-        description: Interval between health checks of each edge and mode. Two consecutive results normally change its state.
+        description: >-
+          Interval between health checks of each edge and mode. Two consecutive results normally change its state.
       dns_failover_check_timeout_seconds:
         type: int
         default: 2
@@ -75,7 +83,8 @@ argument_specs:
       dns_failover_challenge_server:
         type: str
         default: ""
-        description: For gdnsd. The name of another name server to which this one delegates the ACME challenges for cp and ap.
+        description: >-
+          For gdnsd. The name of another name server to which this one delegates the ACME challenges for cp and ap.
       dns_failover_contact:
         type: str
         default: hostmaster
@@ -90,8 +99,8 @@ argument_specs:
         elements: dict
         default: []
         description: >-
-          The name servers' current answers (server, region, epoch), which playbooks/names.yml collects with `observe`. A new or outdated server adopts the
-          highest epoch.
+          The name servers' current answers (server, region, epoch), which playbooks/names.yml collects with `observe`.
+          A new or outdated server adopts the highest epoch.
       dns_failover_update_server:
         type: str
         default: ""
@@ -117,7 +126,9 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Zones to omit from DNS because they are down, since rfc2136 has no health checks. A name applies to both regions.
+        description: >-
+          Zones to omit from DNS because they are down, since rfc2136 has no health checks.
+          A name applies to both regions.
   preflight: *main
   point:
     short_description: Point the DNS records at another region, on this server

@@ -14,9 +14,10 @@
       - __dns_failover_answer.ap | length > 0
       - (__dns_failover_answer.cp + __dns_failover_answer.ap) | difference(__dns_failover_expected) | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} answers incorrectly for {{ dns_failover_domain }}: {{ __dns_failover_answer.problem or 'region ' ~ __dns_failover_answer.region ~
-      ', addresses ' ~ ((__dns_failover_answer.cp + __dns_failover_answer.ap) | unique | join(', ') or 'none') }}. {{ __dns_failover_hint.wrong }}, and check
-      that dns_failover_regions lists the region that this server holds.
+      {{ inventory_hostname }} answers incorrectly for {{ dns_failover_domain }}:
+      {{ __dns_failover_answer.problem or 'region ' ~ __dns_failover_answer.region ~ ', addresses '
+      ~ ((__dns_failover_answer.cp + __dns_failover_answer.ap) | unique | join(', ') or 'none') }}.
+      {{ __dns_failover_hint.wrong }}, and check that dns_failover_regions lists the region that this server holds.
     quiet: true
   vars:
     __dns_failover_answer: "{{ __dns_failover_asked.answers | first }}"
@@ -24,4 +25,5 @@
       {{ __dns_failover_edges if dns_failover_follows_health | bool or __dns_failover_served.switchover | default(false)
          else dns_failover_regions[__dns_failover_answer.region] | default([]) }}
     __dns_failover_expected: >-
-      {{ (__dns_failover_of_region | map(attribute='address') | list) + (__dns_failover_of_region | map(attribute='address6', default='') | list) }}
+      {{ (__dns_failover_of_region | map(attribute='address') | list)
+      + (__dns_failover_of_region | map(attribute='address6', default='') | list) }}

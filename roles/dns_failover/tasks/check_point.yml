@@ -2,4 +2,5 @@
 - name: Dry-run the DNS change
   ansible.builtin.import_tasks: point.yml
   check_mode: true
-  vars: {__dns_failover_dry_run: true}
+  vars:
+    __dns_failover_dry_run: true

@@ -61,7 +61,8 @@
     group: root
     mode: "0644"
 
-# Keeps this server's region, unless another name server has a higher epoch. The initial region applies only if no server has one.
+# Keeps this server's region, unless another name server has a higher epoch. The initial region applies only if no
+# server has one.
 - name: Validate and install the configuration and zone
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"

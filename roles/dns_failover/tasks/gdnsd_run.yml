@@ -1,7 +1,8 @@
 - name: Start the health checker and gdnsd
   ansible.builtin.systemd_service:
     name: "{{ item }}"
-    state: "{{ 'restarted' if item == 'holdfast-dns-watch.service' and __dns_failover_watch_unit is changed else 'started' }}"
+    state: >-
+      {{ 'restarted' if item == 'holdfast-dns-watch.service' and __dns_failover_watch_unit is changed else 'started' }}
     enabled: true
     daemon_reload: true
   loop: [holdfast-dns-watch.service, gdnsd.service]

@@ -1,4 +1,5 @@
-# Like observe.yml, but queries on the server itself. For control machines that cannot reach port 53, such as behind a jump host.
+# Like observe.yml, but queries on the server itself. For control machines that cannot reach port 53, such as behind a
+# jump host.
 - name: Query this name server locally
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"

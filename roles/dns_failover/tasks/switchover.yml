@@ -1,4 +1,5 @@
-# Until point.yml next runs, gdnsd answers with whichever region has healthy edges, so that a switchover needs no control machine to move DNS.
+# Until point.yml next runs, gdnsd answers with whichever region has healthy edges, so that a switchover needs no
+# control machine to move DNS.
 - name: Let DNS follow the healthy region
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"

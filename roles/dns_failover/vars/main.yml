@@ -1,15 +1,17 @@
 __dns_failover_providers: [gdnsd, rfc2136]
 # The server to query to verify this host's DNS change.
-__dns_failover_own_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_bind_address }}"
-__dns_failover_public_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_public_address }}"
+__dns_failover_own_server: >-
+  {{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_bind_address }}
+__dns_failover_public_server: >-
+  {{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_public_address }}
 __dns_failover_asked_servers: "{{ dns_failover_asked_servers | dns_failover_routed(dns_failover_routes) }}"
 # Troubleshooting hints for an answer that is missing, is wrong, or differs between servers.
 __dns_failover_hint: "{{ __dns_failover_hints[dns_failover_provider] }}"
 __dns_failover_hints:
   gdnsd:
     missing: >-
-      If it was down during a failover, run `holdfast-deploy names -i INVENTORY`. Otherwise check `systemctl status gdnsd` and the firewall rule for
-      port 53 there
+      If it was down during a failover, run `holdfast-deploy names -i INVENTORY`.
+      Otherwise check `systemctl status gdnsd` and the firewall rule for port 53 there
     wrong: Run `systemctl status gdnsd` and `journalctl -u gdnsd` on it
     differs: Run playbooks/names.yml to bring every server to the highest epoch.
   rfc2136:
@@ -31,7 +33,8 @@ __dns_failover_answered: "{{ dns_failover_regions | dns_addresses(dns_failover_l
 # The health check targets: address, expected zone, and the name that the certificate must cover.
 __dns_failover_watched: "{{ __dns_failover_edges | dns_check_targets(dns_failover_routes) }}"
 __dns_failover_other_servers: >-
-  {{ dns_failover_name_servers | map(attribute='address') | dns_failover_routed(dns_failover_routes) | reject('equalto', dns_failover_bind_address) | list }}
+  {{ dns_failover_name_servers | map(attribute='address') | dns_failover_routed(dns_failover_routes)
+  | reject('equalto', dns_failover_bind_address) | list }}
 # The name server with the highest epoch, and all servers at that epoch.
 __dns_failover_highest: >-
   {{ dns_failover_known | sort(attribute='epoch') | last | default({'region': '', 'epoch': -1}, true) }}

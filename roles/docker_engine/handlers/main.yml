@@ -1,5 +1,5 @@
-# One host at a time: published ports are unreachable for about a second while Docker starts. The sleep covers the two seconds that the
-# service waits before it retries an unreachable node.
+# One host at a time: published ports are unreachable for about a second while Docker starts. The sleep covers the two
+# seconds that the service waits before it retries an unreachable node.
 - name: Restart the engine
   ansible.builtin.shell: |
     set -e

@@ -9,7 +9,9 @@
 - name: Assert that the registry's password is not a placeholder
   ansible.builtin.assert:
     that: docker_engine_registry_password | length >= 16
-    fail_msg: docker_engine_registry_password is empty or shorter than 16 characters. Set vault_registry_password in the inventory's vault.
+    fail_msg: >-
+      docker_engine_registry_password is empty or shorter than 16 characters.
+      Set vault_registry_password in the inventory's vault.
     quiet: true
 
 - name: Find addresses that overlap Docker's networks
@@ -24,14 +26,17 @@
   ansible.builtin.assert:
     that: __docker_engine_shadowed.refused | length == 0
     fail_msg: >-
-      Docker's networks would overlap addresses in use: {% for one in __docker_engine_shadowed.refused %}{{ one.network }} contains {{ one.address }}
-      ({{ one.name }}); {% endfor %}{{ inventory_hostname }} would be cut off from them. Set docker_engine_address_pools and docker_engine_bip
-      (group_vars/all/docker_engine.yml) to unused ranges, such as [{base: 10.201.0.0/16, size: 24}] and 10.201.0.1/24.
+      Docker's networks would overlap addresses in use:
+      {% for one in __docker_engine_shadowed.refused %}{{ one.network }} contains {{ one.address }} ({{ one.name }});
+      {% endfor %}{{ inventory_hostname }} would be cut off from them. Set docker_engine_address_pools and
+      docker_engine_bip (group_vars/all/docker_engine.yml) to unused ranges, such as [{base: 10.201.0.0/16, size: 24}]
+      and 10.201.0.1/24.
     quiet: true
 
 - name: Warn about existing overlaps
   ansible.builtin.debug:
     msg: >-
-      {% for one in __docker_engine_shadowed.already %}{{ one.address }} ({{ one.name }}) is inside Docker's network {{ one.network }}; {% endfor %}
-      {{ inventory_hostname }} cannot reach them. See roles/docker_engine/README.md to recreate the networks.
+      {% for one in __docker_engine_shadowed.already %}{{ one.address }} ({{ one.name }}) is inside
+      Docker's network {{ one.network }}; {% endfor %} {{ inventory_hostname }} cannot reach them.
+      See roles/docker_engine/README.md to recreate the networks.
   when: __docker_engine_shadowed.already | length > 0

@@ -1,5 +1,6 @@
-# For roles that recreate containers. A killed run may leave Compose running, and a container with a temporary name (<12 hex digits>_<name>)
-# that makes the next Compose run fail. That container never ran and is safe to remove: the original still exists, or will be recreated.
+# For roles that recreate containers. A killed run may leave Compose running, and a container with a temporary name (<12
+# hex digits>_<name>) that makes the next Compose run fail. That container never ran and is safe to remove: the original
+# still exists, or will be recreated.
 - name: Wait for an interrupted run's Compose process
   ansible.builtin.command: pgrep --full 'docker-compose compose .* up '
   register: __docker_engine_compose_running
@@ -10,7 +11,9 @@
   delay: 1
 
 - name: List temporary containers left by an interrupted run
-  ansible.builtin.command: docker ps --all --quiet --filter status=created --filter label=com.docker.compose.project=holdfast --filter name=^[0-9a-f]{12}_
+  ansible.builtin.command: >-
+    docker ps --all --quiet --filter status=created --filter label=com.docker.compose.project=holdfast
+    --filter name=^[0-9a-f]{12}_
   register: __docker_engine_left
   changed_when: false
 

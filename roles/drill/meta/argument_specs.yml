@@ -14,11 +14,14 @@ argument_specs:
       drill_power_off_command:
         type: str
         default: ""
-        description: Command on the control machine that powers off the hosts named in its arguments; empty if there is none.
+        description: >-
+          Command on the control machine that powers off the hosts named in its arguments; empty if there is none.
       drill_power_on_command:
         type: str
         default: ""
-        description: The command that powers them on again. A zone drill with fault=power needs it, and so does the rollback of a region drill.
+        description: >-
+          The command that powers them on again. A zone drill with fault=power needs it, and so does the rollback of a
+          region drill.
       drill_hosts:
         type: list
         elements: str
@@ -84,9 +87,18 @@ argument_specs:
         default: []
         description: The edges that judge probes.
         options:
-          zone: {type: str, required: true, description: Name of the zone.}
-          cp: {type: str, required: true, description: CP URL of its edge.}
-          ap: {type: str, required: true, description: AP URL of its edge.}
+          zone:
+            type: str
+            required: true
+            description: Name of the zone.
+          cp:
+            type: str
+            required: true
+            description: CP URL of its edge.
+          ap:
+            type: str
+            required: true
+            description: AP URL of its edge.
       drill_changed:
         type: list
         elements: str
@@ -133,10 +145,13 @@ argument_specs:
       drill_defer_key_removal:
         type: bool
         default: false
-        description: Whether `client` leaves its keys for `remove_keys`, as it must until the other region's unreplicated writes have been compared.
+        description: >-
+          Whether `client` leaves its keys for `remove_keys`, as it must until the other region's unreplicated writes
+          have been compared.
   preflight: *main
   credentials:
-    short_description: Check that the control machine has the client token and the CA certificate, and reaches the service
+    short_description: >-
+      Check that the control machine has the client token and the CA certificate, and reaches the service
     options:
       drill_ca_file: *ca_file
       drill_authorization_file: *authorization_file
@@ -154,7 +169,8 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Public addresses of the edges of all regions; empty to skip the check that one of them can be reached.
+        description: >-
+          Public addresses of the edges of all regions; empty to skip the check that one of them can be reached.
       drill_edge_port:
         type: int
         default: 5001
@@ -164,8 +180,8 @@ argument_specs:
         default: none
         choices: [none, service, edges]
         description: >-
-          What the control machine must reach, or the run stops. With service, drill_urls is enough, which may be a load balancer. With none, a missing route
-          is a warning, and `client` does nothing. Drills require service.
+          What the control machine must reach, or the run stops. With service, drill_urls is enough, which may be a load
+          balancer. With none, a missing route is a warning, and `client` does nothing. Drills require service.
   setup: *main
   finish: *main
   start: *main

@@ -1,7 +1,7 @@
 # Two seconds of reads and writes through DNS, retried until every write succeeds. Each attempt removes its keys.
 #
-# drill_defer_key_removal leaves that to remove_keys.yml. A failover needs it: once the new region has collected a tombstone, the comparison reports each
-# unreplicated new key as a conflict, and replay=safe skips it.
+# drill_defer_key_removal leaves that to remove_keys.yml. A failover needs it: once the new region has collected a
+# tombstone, the comparison reports each unreplicated new key as a conflict, and replay=safe skips it.
 - name: Test reads and writes through DNS
   ansible.builtin.shell:
     cmd: |
@@ -26,6 +26,9 @@
 
 - name: Record that the client test was skipped
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {facts: {outcome: not verified as a client}}}
+    data:
+      holdfast_evidence:
+        facts:
+          outcome: not verified as a client
   run_once: true
   when: not ansible_check_mode and __drill_cut_off

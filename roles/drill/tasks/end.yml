@@ -22,16 +22,19 @@
 
     - name: Read back every acknowledged write
       ansible.builtin.command:
-        # The measurement is over, so read at full speed. --wait covers the full AP sync after a promotion, during which every zone reports
-        # stale data.
-        argv: "{{ __drill_python + ['probe', 'verify', __drill_file, '--rate=2000', '--wait=' ~ __drill_verify_wait_seconds] + __drill_client_arguments }}"
+        # The measurement is over, so read at full speed. --wait covers the full AP sync after a promotion, during which
+        # every zone reports stale data.
+        argv: >-
+          {{ __drill_python + ['probe', 'verify', __drill_file, '--rate=2000', '--wait=' ~ __drill_verify_wait_seconds]
+          + __drill_client_arguments }}
       register: __drill_verified
       changed_when: false
       until: __drill_verified.rc == 0
       retries: 3
       delay: 2
 
-    # 3: a target was missed or a guarantee broken; 4: it was not measured. The report in the evidence directory has the details.
+    # 3: a target was missed or a guarantee broken; 4: it was not measured. The report in the evidence directory has the
+    # details.
     - name: Evaluate the drill
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"

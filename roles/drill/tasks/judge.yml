@@ -1,5 +1,5 @@
-# Probes the edges of drill_zones and fails if those in drill_changed do worse than the others or than the baseline (a run with drill_changed empty). Sets
-# __drill_judged. A result that transient host load could explain is measured twice.
+# Probes the edges of drill_zones and fails if those in drill_changed do worse than the others or than the baseline (a
+# run with drill_changed empty). Sets __drill_judged. A result that transient host load could explain is measured twice.
 - name: Probe the edge of each zone
   ansible.builtin.shell:
     cmd: |
@@ -49,6 +49,8 @@
 - name: Check for a regression
   ansible.builtin.assert:
     that: __drill_judged.worse | default([]) | length == 0
-    fail_msg: "Clients see a regression in {{ drill_changed | map('regex_replace', '^', 'zone ') | join(' and ') }}. {{ __drill_judged.worse | join('. ') }}."
+    fail_msg: >-
+      Clients see a regression in {{ drill_changed | map('regex_replace', '^', 'zone ') | join(' and ') }}.
+      {{ __drill_judged.worse | join('. ') }}.
     quiet: true
   run_once: true

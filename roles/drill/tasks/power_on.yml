@@ -1,6 +1,8 @@
 - name: Power on the host
   ansible.builtin.command:
-    argv: "{{ ['flock', '--close', '--shared', '--timeout=300', drill_directory] + (drill_power_on_command or 'false') | split + [inventory_hostname] }}"
+    argv: >-
+      {{ ['flock', '--close', '--shared', '--timeout=300', drill_directory]
+      + (drill_power_on_command or 'false') | split + [inventory_hostname] }}
   register: __drill_powered_on
   delegate_to: localhost
   become: false
@@ -20,4 +22,5 @@
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }} is still down. Power it on yourself: drill_power_on_command
-          {{ 'exited with ' ~ __drill_powered_on.rc if drill_power_on_command else 'is not set' }}. {{ __drill_powered_on.stderr | default('') }}
+          {{ 'exited with ' ~ __drill_powered_on.rc if drill_power_on_command else 'is not set' }}.
+          {{ __drill_powered_on.stderr | default('') }}

@@ -27,8 +27,9 @@
         search_regex: '"op": ?"write",.*"writer": ?"{{ item }}".*"outcome": ?"ok"'
         timeout: 20
         msg: >-
-          No write of the client {{ item }} was acknowledged within 20 s; see probe.log and probe.jsonl in {{ drill_directory }}. If no region is serving
-          because an earlier drill stopped before the promotion, run the runbook again without -e drill=true.
+          No write of the client {{ item }} was acknowledged within 20 s; see probe.log and probe.jsonl in
+          {{ drill_directory }}. If no region is serving because an earlier drill stopped before the promotion, run the
+          runbook again without -e drill=true.
       loop: "{{ __drill_writers }}"
 
     - name: Measure a baseline

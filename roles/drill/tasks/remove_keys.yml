@@ -1,5 +1,6 @@
-# Deletes the probes' keys through drill_urls: those of every run in the evidence directory or, with drill_remove_keys_of: run, only this run's. Call it
-# once no read-back, comparison or replay needs them. It contacts no host and never fails; a later call removes what is left.
+# Deletes the probes' keys through drill_urls: those of every run in the evidence directory or, with
+# drill_remove_keys_of: run, only this run's. Call it once no read-back, comparison or replay needs them. It contacts no
+# host and never fails; a later call removes what is left.
 - name: Remove the probes' keys
   delegate_to: localhost
   become: false
@@ -27,7 +28,8 @@
       vars:
         __drill_other_runs: "{{ (drill_directory | dirname | quote) ~ '/*/' if drill_remove_keys_of == 'all' else '' }}"
         __drill_remove: >-
-          {{ __drill_python + ['probe', 'remove-keys', '--target=cp/cp=' ~ drill_urls.cp, '--target=ap/ap=' ~ drill_urls.ap] + __drill_client_arguments }}
+          {{ __drill_python + ['probe', 'remove-keys', '--target=cp/cp=' ~ drill_urls.cp,
+          '--target=ap/ap=' ~ drill_urls.ap] + __drill_client_arguments }}
       register: __drill_removal
       changed_when: __drill_removal.stdout | default('') is search('"removed":.[1-9]')
       failed_when: false  # the next task warns
@@ -36,6 +38,7 @@
     - name: Warn that keys may be left
       ansible.builtin.debug:
         msg: >-
-          WARNING: some __drill: keys may be left in the store ({{ __drill_removal.stderr | default('the control machine reaches no edge') }}).
-          They only take memory. The next failback removes them, and so does `holdfast probe remove-keys` with the run's evidence directory.
+          WARNING: some __drill: keys may be left in the store
+          ({{ __drill_removal.stderr | default('the control machine reaches no edge') }}). They only take memory.
+          The next failback removes them, and so does `holdfast probe remove-keys` with the run's evidence directory.
       when: __drill_removal.rc | default(1) != 0

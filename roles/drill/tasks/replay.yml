@@ -2,7 +2,9 @@
 # The probe's keys are included, so that a drill's lost writes are recovered like an application's.
 - name: Replay the exported writes
   ansible.builtin.command:
-    argv: "{{ __drill_python + ['region', 'replay', drill_replay_file, '--drills'] + __drill_replay_urls + __drill_client_arguments }}"
+    argv: >-
+      {{ __drill_python + ['region', 'replay', drill_replay_file, '--drills'] + __drill_replay_urls
+      + __drill_client_arguments }}
   delegate_to: localhost
   become: false
   run_once: true

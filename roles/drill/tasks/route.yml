@@ -1,8 +1,10 @@
-# Checks that the control machine can reach the edges. Sets __drill_no_route on localhost, so that client.yml can read it from any play. A refused connection,
-# as from a stopped edge, also proves that there is a route.
+# Checks that the control machine can reach the edges. Sets __drill_no_route on localhost, so that client.yml can read
+# it from any play. A refused connection, as from a stopped edge, also proves that there is a route.
 - name: Connect to the edges
   network_connect:
-    targets: "{{ drill_edge_addresses | product([drill_edge_port | int]) + ([] if drill_resolvers or drill_route_required == 'edges' else [__drill_url]) }}"
+    targets: >-
+      {{ drill_edge_addresses | product([drill_edge_port | int])
+      + ([] if drill_resolvers or drill_route_required == 'edges' else [__drill_url]) }}
     first: true
   vars:
     __drill_url: ["{{ drill_urls.cp | urlsplit('hostname') }}", "{{ drill_urls.cp | urlsplit('port') or 443 }}"]

@@ -9,7 +9,8 @@
           - role: monitoring
             tasks_from: expire
             always: true
-            vars: {monitoring_resolve_seconds: 0}
+            vars:
+              monitoring_resolve_seconds: 0
 
 - name: Silence alerts while the drill runs
   ansible.builtin.include_role:
@@ -29,17 +30,26 @@
   block:
     - name: Register the rollback of the partition
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {undo: [{role: firewall, tasks_from: rejoin, first: true}]}}
+        data:
+          holdfast_evidence:
+            undo: [{role: firewall, tasks_from: rejoin, first: true}]
 
     - name: Isolate the hosts
-      ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
+      ansible.builtin.include_role:
+        name: firewall
+        tasks_from: isolate
       when: drill_fault == 'partition'
 
     - name: Cut the link to the other region and the witness
-      ansible.builtin.include_role: {name: firewall, tasks_from: cut_link}
+      ansible.builtin.include_role:
+        name: firewall
+        tasks_from: cut_link
       when: drill_fault == 'link'
 
-    # Use the time at which the rules took effect. Connecting and writing them can take many seconds, and an earlier time would understate the RPO by that much.
+    # Use the time at which the rules took effect. Connecting and writing them can take many seconds, and an earlier
+    # time would understate the RPO by that much.
     - name: Record when the partition began
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': firewall_isolated_at}) }}"}}
+        data:
+          holdfast_evidence:
+            fault: "{{ __drill_fault_record | combine({'at': firewall_isolated_at}) }}"

@@ -31,13 +31,17 @@
 
 - name: Record the time of the fault
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': now(utc=true).isoformat(timespec='milliseconds') ~ 'Z'}) }}"}}
+    data:
+      holdfast_evidence:
+        fault: "{{ __drill_fault_record | combine({'at': now(utc=true).isoformat(timespec='milliseconds') ~ 'Z'}) }}"
   run_once: true
 
-# The command outlives Ctrl-C, and power_on.yml waits for its lock. Otherwise a host could go down after the rollback has found it running.
+# The command outlives Ctrl-C, and power_on.yml waits for its lock. Otherwise a host could go down after the rollback
+# has found it running.
 - name: Power off the hosts
   ansible.builtin.command:
-    argv: "{{ ['setsid', '--wait', 'flock', '--close', drill_directory] + drill_power_off_command | split + drill_hosts }}"
+    argv: >-
+      {{ ['setsid', '--wait', 'flock', '--close', drill_directory] + drill_power_off_command | split + drill_hosts }}
   delegate_to: localhost
   become: false
   run_once: true

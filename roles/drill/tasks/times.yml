@@ -1,5 +1,5 @@
-# Starts a background probe that reads and writes through DNS until timed.yml stops it, or for a minute at most. It must outlast the hosts'
-# own measurements, which a slow host delays: without requests, a slow part can look fast.
+# Starts a background probe that reads and writes through DNS until timed.yml stops it, or for a minute at most. It must
+# outlast the hosts' own measurements, which a slow host delays: without requests, a slow part can look fast.
 - name: Start a short probe
   ansible.builtin.shell:
     cmd: |

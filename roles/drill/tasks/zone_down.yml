@@ -3,7 +3,8 @@
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:
-        facts: {has_standby: "{{ drill_regions | length > 1 }}"}
+        facts:
+          has_standby: "{{ drill_regions | length > 1 }}"
 
 - name: Start the probe and take the zone down
   ansible.builtin.import_tasks: setup.yml

@@ -19,5 +19,6 @@
   ansible.builtin.assert:
     that: "'open' not in __drill_lost_edge.answers.values()"
     fail_msg: >-
-      Zone {{ drill_zone }} came back before the read-back ended, so it may have supplied writes that the other zones lacked. Repeat the drill.
+      Zone {{ drill_zone }} came back before the read-back ended, so it may have supplied writes that the other zones
+      lacked. Repeat the drill.
     quiet: true

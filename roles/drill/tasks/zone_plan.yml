@@ -1,10 +1,11 @@
-# For all zones' hosts. Sets drill_zone_target, drill_zone_steps and drill_isolation_seconds, or refuses. Changes nothing.
+# For all zones' hosts. Sets drill_zone_target, drill_zone_steps and drill_isolation_seconds, or refuses. Changes
+# nothing.
 - name: Check that the zone can be powered off and on
   ansible.builtin.assert:
     that: drill_fault != 'power' or (drill_power_off_command != '' and drill_power_on_command != '')
     fail_msg: >-
-      fault=power needs drill_power_off_command and drill_power_on_command in the inventory: commands that take host names as arguments. Set both,
-      or use -e fault=partition.
+      fault=power needs drill_power_off_command and drill_power_on_command in the inventory: commands that take host
+      names as arguments. Set both, or use -e fault=partition.
     quiet: true
   run_once: true
 
@@ -27,7 +28,9 @@
 
 - name: Share the results with the other hosts
   ansible.builtin.set_fact:
-    __drill_zone_report: {status: "{{ __drill_status }}", edges: "{{ __drill_health.results }}"}
+    __drill_zone_report:
+      status: "{{ __drill_status }}"
+      edges: "{{ __drill_health.results }}"
 
 - name: Plan the drill
   ansible.builtin.set_fact:
@@ -48,10 +51,11 @@
   ansible.builtin.set_fact:
     drill_zone_steps:
       - >-
-        {{ 'Power off' if drill_fault == 'power' else 'Isolate' }} {{ drill_zone_target.host }} (zone {{ drill_zone }} of {{ drill_zone_target.region }}),
-        measure for {{ drill_outage_seconds | int }} s, read back every write, and bring it back
+        {{ 'Power off' if drill_fault == 'power' else 'Isolate' }} {{ drill_zone_target.host }} (zone {{ drill_zone }}
+        of {{ drill_zone_target.region }}), measure for {{ drill_outage_seconds | int }} s, read back every write, and
+        bring it back
       - "Meanwhile only {{ drill_zone_target.left | join(', ') }} serve, and alerts are silenced"
       - >-
-        A failure or Ctrl-C brings it back. If this machine dies,
-        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself within ' ~ drill_isolation_seconds ~ ' s' }}
+        A failure or Ctrl-C brings it back. If this machine dies, {{ 'power the host on yourself'
+        if drill_fault == 'power' else 'the isolation ends by itself within ' ~ drill_isolation_seconds ~ ' s' }}
   run_once: true

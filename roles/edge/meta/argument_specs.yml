@@ -1,6 +1,7 @@
 argument_specs:
   main: &main
-    short_description: Run a zone's HAProxy load balancer, with TLS, health checks, session affinity and fallback to other zones
+    short_description: >-
+      Run a zone's HAProxy load balancer, with TLS, health checks, session affinity and fallback to other zones
     options:
       edge_image:
         type: str
@@ -18,7 +19,8 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Further IPv4 addresses on which the ports are published, such as that of a passthrough load balancer.
+        description: >-
+          Further IPv4 addresses on which the ports are published, such as that of a passthrough load balancer.
       edge_cp_port:
         type: int
         default: 5001
@@ -37,14 +39,25 @@ argument_specs:
         default: []
         description: The edges of the region's other zones.
         options:
-          zone: {type: str, required: true, description: The peer's zone.}
-          host: {type: str, required: true, description: Name in the peer's certificate.}
-          address: {type: str, required: true, description: The peer's address.}
+          zone:
+            type: str
+            required: true
+            description: The peer's zone.
+          host:
+            type: str
+            required: true
+            description: Name in the peer's certificate.
+          address:
+            type: str
+            required: true
+            description: The peer's address.
       edge_proxy_networks:
         type: list
         elements: str
         default: []
-        description: Networks of load balancers. Their connections must begin with a PROXY protocol header (version 1 or 2); no others may.
+        description: >-
+          Networks of load balancers. Their connections must begin with a PROXY protocol header (version 1 or 2);
+          no others may.
       edge_direct_addresses:
         type: list
         elements: str
@@ -54,17 +67,19 @@ argument_specs:
         type: path
         default: ""
         description: >-
-          PEM file on the control machine with your own client-facing certificate and its intermediates; empty to use the private CA. Edge-to-edge traffic
-          always uses the private CA.
+          PEM file on the control machine with your own client-facing certificate and its intermediates;
+          empty to use the private CA. Edge-to-edge traffic always uses the private CA.
       edge_key_file:
         type: path
         default: ""
         description: >-
-          PEM file on the control machine with that certificate's key, without a passphrase. May be the same file, and may be encrypted with ansible-vault.
+          PEM file on the control machine with that certificate's key, without a passphrase.
+          May be the same file, and may be encrypted with ansible-vault.
       edge_trust_file:
         type: path
         default: ""
-        description: PEM file on the control machine with the root CAs that clients trust. Your certificate is verified against it.
+        description: >-
+          PEM file on the control machine with the root CAs that clients trust. Your certificate is verified against it.
       edge_server_names:
         type: list
         elements: str
@@ -78,7 +93,8 @@ argument_specs:
       edge_maxconn:
         type: int
         default: 4000
-        description: Maximum concurrent client connections. A small reserve for the other mode and monitoring comes on top.
+        description: >-
+          Maximum concurrent client connections. A small reserve for the other mode and monitoring comes on top.
       edge_server_timeout_seconds:
         type: int
         default: 15

@@ -38,7 +38,7 @@
     mode: "0644"
     validate: >-
       docker run --rm --user 0 --network none --volume %s:/candidate.cfg:ro --volume /etc/holdfast/edge:/etc/haproxy:ro
-      --read-only --cap-drop ALL --cap-add DAC_OVERRIDE --cpus 1 --memory 256m --pids-limit 64 --security-opt no-new-privileges
-      --volume /etc/holdfast/tls/edge:/etc/haproxy/tls:ro {{ edge_image }} -c -f /candidate.cfg
+      --read-only --cap-drop ALL --cap-add DAC_OVERRIDE --cpus 1 --memory 256m --pids-limit 64 --security-opt
+      no-new-privileges --volume /etc/holdfast/tls/edge:/etc/haproxy/tls:ro {{ edge_image }} -c -f /candidate.cfg
   when: not ansible_check_mode or edge_image != ''
   notify: Reload the edge

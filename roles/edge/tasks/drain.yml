@@ -1,5 +1,5 @@
-# Like fence.yml, but no request fails: the edge stops accepting connections, finishes its requests and exits within 30 seconds. It stays
-# stopped, even across a reboot, until unfence.yml. Direct clients elsewhere first.
+# Like fence.yml, but no request fails: the edge stops accepting connections, finishes its requests and exits within 30
+# seconds. It stays stopped, even across a reboot, until unfence.yml. Direct clients elsewhere first.
 - name: Stop the edge gracefully
   ansible.builtin.command:
     cmd: docker compose stop edge

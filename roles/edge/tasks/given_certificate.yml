@@ -1,5 +1,5 @@
-# Clients get the custom certificate. Other edges send this host's name by SNI and get the private CA's certificate, which they trust.
-# Only certificates are copied to the world-readable file, even if the source also holds a key.
+# Clients get the custom certificate. Other edges send this host's name by SNI and get the private CA's certificate,
+# which they trust. Only certificates are copied to the world-readable file, even if the source also holds a key.
 - name: Create the custom certificate's directory
   ansible.builtin.file:
     path: /etc/holdfast/edge/given

@@ -8,21 +8,25 @@
   ansible.builtin.assert:
     that: __edge_wrong_networks | length == 0
     fail_msg: >-
-      load_balancer_networks (edge_proxy_networks) contains {{ __edge_wrong_networks | join(', ') }}. List only the addresses or networks from which the load
-      balancer connects, such as 192.0.2.0/28: whoever connects from there can claim any client address.
+      load_balancer_networks (edge_proxy_networks) contains {{ __edge_wrong_networks | join(', ') }}.
+      List only the addresses or networks from which the load balancer connects, such as 192.0.2.0/28: whoever connects
+      from there can claim any client address.
     quiet: true
   vars:
-    __edge_wrong_networks: "{{ edge_proxy_networks | reject('match', '[0-9A-Fa-f]*[.:][0-9A-Fa-f.:]*(/[1-9][0-9]*)?$') | list }}"
+    __edge_wrong_networks: >-
+      {{ edge_proxy_networks | reject('match', '[0-9A-Fa-f]*[.:][0-9A-Fa-f.:]*(/[1-9][0-9]*)?$') | list }}
 
 - name: Assert that the extra addresses are IPv4 addresses
   ansible.builtin.assert:
     that: __edge_wrong_addresses | length == 0
     fail_msg: >-
-      load_balancer_addresses (edge_extra_addresses) contains {{ __edge_wrong_addresses | join(', ') }}. List the load balancer's own IPv4 addresses,
-      without a port or prefix length, such as 203.0.113.10.
+      load_balancer_addresses (edge_extra_addresses) contains {{ __edge_wrong_addresses | join(', ') }}.
+      List the load balancer's own IPv4 addresses, without a port or prefix length, such as 203.0.113.10.
     quiet: true
   vars:
-    __edge_wrong_addresses: "{{ edge_extra_addresses | reject('match', '(?!0)((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])([.](?!$)|$)){4}$') | list }}"
+    __edge_wrong_addresses: >-
+      {{ edge_extra_addresses | reject('match', '(?!0)((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])([.](?!$)|$)){4}$')
+      | list }}
 
 - name: List listeners on the edge's ports
   ansible.builtin.command: "ss -Hltnp sport = :{{ item }}"
@@ -34,7 +38,9 @@
 - name: Assert that the edge's ports are available
   ansible.builtin.assert:
     that: item.stdout == '' or item.stdout is search('"(dockerd|docker-proxy)"')
-    fail_msg: "Port {{ item.item }} of {{ inventory_hostname }} is in use: {{ item.stdout }}. Stop that process or choose another port."
+    fail_msg: >-
+      Port {{ item.item }} of {{ inventory_hostname }} is in use: {{ item.stdout }}.
+      Stop that process or choose another port.
     quiet: true
   loop: "{{ __edge_listeners.results }}"
   loop_control:

@@ -25,14 +25,16 @@
   ansible.builtin.assert:
     that: inventory_hostname not in edge_server_names
     fail_msg: >-
-      edge_server_names contains {{ inventory_hostname }}, which is reserved: other edges and health checks use that name to get the private CA's certificate.
-      Remove it and give clients a different name.
+      edge_server_names contains {{ inventory_hostname }}, which is reserved: other edges and health checks use that
+      name to get the private CA's certificate. Remove it and give clients a different name.
     quiet: true
 
 - name: Read the custom certificate
   community.crypto.x509_certificate_info:
     content: "{{ lookup('given_pem', edge_certificate_file, want='leaf', beside=edge_key_file) }}"
-    valid_at: {now: "+0s", soon: "+{{ __edge_least_days }}d"}
+    valid_at:
+      now: "+0s"
+      soon: "+{{ __edge_least_days }}d"
   register: __edge_given
   delegate_to: localhost
   become: false
@@ -49,26 +51,30 @@
   ansible.builtin.assert:
     that: __edge_given_key.public_key_fingerprints.sha256 == __edge_given.public_key_fingerprints.sha256
     fail_msg: >-
-      edge_key_file ({{ edge_key_file }}) does not match edge_certificate_file ({{ edge_certificate_file }}). Use the key that the certificate was requested
-      with.
+      edge_key_file ({{ edge_key_file }}) does not match edge_certificate_file ({{ edge_certificate_file }}).
+      Use the key that the certificate was requested with.
     quiet: true
 
 - name: Assert that the certificate's key is strong
   ansible.builtin.assert:
-    that: __edge_given.public_key_type in ['ECC', 'Ed25519', 'Ed448'] or __edge_given.public_key_data.size | default(0) >= 2048
+    that: >-
+      __edge_given.public_key_type in ['ECC', 'Ed25519', 'Ed448']
+      or __edge_given.public_key_data.size | default(0) >= 2048
     fail_msg: >-
-      edge_certificate_file has a key of type {{ __edge_given.public_key_type }} and {{ __edge_given.public_key_data.size | default('unknown') }} bits,
-      which clients reject. Request a certificate with an ECDSA key, or RSA of 2048 bits or more.
+      edge_certificate_file has a key of type {{ __edge_given.public_key_type }} and
+      {{ __edge_given.public_key_data.size | default('unknown') }} bits, which clients reject.
+      Request a certificate with an ECDSA key, or RSA of 2048 bits or more.
     quiet: true
 
 - name: Check the certificate's validity period
   ansible.builtin.assert:
     that: not __edge_given.expired and __edge_given.valid_at.now and __edge_given.valid_at.soon
     fail_msg: >-
-      edge_certificate_file ({{ edge_certificate_file }}) {{ 'has expired' if __edge_given.expired else 'is not yet valid' if not __edge_given.valid_at.now
-      else 'expires within ' ~ __edge_least_days ~ ' days' }} (valid from {{ __edge_given.not_before }} to {{ __edge_given.not_after }}, UTC).
-      {{ 'Renew it' if __edge_given.expired or __edge_given.valid_at.now else 'Wait until then or fix the clock of the control machine' }},
-      then rerun this command.
+      edge_certificate_file ({{ edge_certificate_file }}) {{ 'has expired' if __edge_given.expired
+      else 'is not yet valid' if not __edge_given.valid_at.now else 'expires within ' ~ __edge_least_days ~ ' days' }}
+      (valid from {{ __edge_given.not_before }} to {{ __edge_given.not_after }}, UTC).
+      {{ 'Renew it' if __edge_given.expired or __edge_given.valid_at.now
+      else 'Wait until then or fix the clock of the control machine' }}, then rerun this command.
     quiet: true
 
 - name: Assert that the certificate is a server certificate
@@ -76,22 +82,22 @@
     that:
       - "'CA:TRUE' not in __edge_given.basic_constraints | default([], true)"
       - >-
-        not __edge_given.extended_key_usage or
-        __edge_given.extended_key_usage | intersect(['TLS Web Server Authentication', 'Any Extended Key Usage']) | length > 0
+        not __edge_given.extended_key_usage or __edge_given.extended_key_usage
+        | intersect(['TLS Web Server Authentication', 'Any Extended Key Usage']) | length > 0
     fail_msg: >-
       edge_certificate_file ({{ edge_certificate_file }}) is
       {{ "a CA certificate" if 'CA:TRUE' in __edge_given.basic_constraints | default([], true)
-      else 'for ' ~ __edge_given.extended_key_usage | join(', ') ~ ' only' }}, which clients reject from a server. Request a server certificate:
-      basicConstraints CA:FALSE, extendedKeyUsage serverAuth.
+      else 'for ' ~ __edge_given.extended_key_usage | join(', ') ~ ' only' }}, which clients reject from a server.
+      Request a server certificate: basicConstraints CA:FALSE, extendedKeyUsage serverAuth.
     quiet: true
 
 - name: Assert that the certificate has a subject alternative name
   ansible.builtin.assert:
     that: __edge_given.subject_alt_name | default([], true) | length > 0
     fail_msg: >-
-      edge_certificate_file ({{ edge_certificate_file }}) has a common name ({{ __edge_given.subject.commonName | default('none') }}) but no subject
-      alternative name, which clients require. Request a certificate with
-      subjectAltName={{ edge_server_names | map('regex_replace', '^', 'DNS:') | join(',') }}.
+      edge_certificate_file ({{ edge_certificate_file }}) has a common name
+      ({{ __edge_given.subject.commonName | default('none') }}) but no subject alternative name, which clients require.
+      Request a certificate with subjectAltName={{ edge_server_names | map('regex_replace', '^', 'DNS:') | join(',') }}.
     quiet: true
 
 - name: Match the certificate against each server name
@@ -110,8 +116,9 @@
   ansible.builtin.assert:
     that: "'does match' in item.stdout"
     fail_msg: >-
-      edge_certificate_file lacks the name {{ item.item }} of edge_server_names; it has
-      {{ __edge_given.subject_alt_name | default([], true) | join(', ') or 'none' }}. Request a certificate with that name, or correct edge_server_names.
+      edge_certificate_file lacks the name {{ item.item }} of edge_server_names;
+      it has {{ __edge_given.subject_alt_name | default([], true) | join(', ') or 'none' }}.
+      Request a certificate with that name, or correct edge_server_names.
     quiet: true
   loop: "{{ __edge_given_names.results }}"
   loop_control:
@@ -138,9 +145,9 @@
   ansible.builtin.assert:
     that: item.rc == 0
     fail_msg: >-
-      edge_certificate_file ({{ edge_certificate_file }}) does not chain to a root in edge_trust_file ({{ edge_trust_file }}):
-      {{ item.stderr_lines | select('search', '^error [0-9]') | join('; ') }}. Append the intermediates to edge_certificate_file;
-      if another CA issued the certificate, put its root in edge_trust_file.
+      edge_certificate_file ({{ edge_certificate_file }}) does not chain to a root in edge_trust_file
+      ({{ edge_trust_file }}): {{ item.stderr_lines | select('search', '^error [0-9]') | join('; ') }}. Append the
+      intermediates to edge_certificate_file; if another CA issued the certificate, put its root in edge_trust_file.
     quiet: true
   loop: "{{ __edge_given_chain.results }}"
   loop_control:

@@ -1,5 +1,6 @@
 - name: Replace an outdated edge without refusing connections
-  ansible.builtin.script: replace.sh {{ __edge_addresses | join(',') }} {{ edge_cp_port | int }} {{ edge_ap_port | int }}
+  ansible.builtin.script: >-
+    replace.sh {{ __edge_addresses | join(',') }} {{ edge_cp_port | int }} {{ edge_ap_port | int }}
   register: __edge_replaced
   changed_when: "'The edge is replaced' in __edge_replaced.stdout"
   when: not ansible_check_mode

@@ -8,4 +8,5 @@ __edge_given_checksum: "{{ __edge_given_certificates | trim | hash('sha256') }}"
 # A custom certificate must be valid for at least this many more days.
 __edge_least_days: 7
 # Where the ports are published. Docker cannot bind an address twice, or in addition to the wildcard.
-__edge_addresses: "{{ ([edge_bind_address] + ([] if edge_bind_address == '0.0.0.0' else edge_extra_addresses)) | unique }}"
+__edge_addresses: >-
+  {{ ([edge_bind_address] + ([] if edge_bind_address == '0.0.0.0' else edge_extra_addresses)) | unique }}

@@ -41,16 +41,22 @@ argument_specs:
       evidence_lock_stale_seconds:
         type: int
         default: 1800
-        description: Seconds without a heartbeat after which anyone may take the lock over. Must exceed the longest phase, because phases renew it.
+        description: >-
+          Seconds without a heartbeat after which anyone may take the lock over.
+          Must exceed the longest phase, because phases renew it.
       evidence_pause_seconds:
         type: int
         default: 0
-        description: How long the lock of a run that has changed nothing pauses automatic failover; 0 for no limit. With a witness, the runbooks set 300.
+        description: >-
+          How long the lock of a run that has changed nothing pauses automatic failover; 0 for no limit.
+          With a witness, the runbooks set 300.
       evidence_metrics_hosts:
         type: list
         elements: str
         default: []
-        description: Inventory names of the hosts that publish drill metrics through node_exporter's textfile collector. Updated after each drill.
+        description: >-
+          Inventory names of the hosts that publish drill metrics through node_exporter's textfile collector.
+          Updated after each drill.
       evidence_metrics_directory:
         type: path
         default: /var/lib/prometheus/node-exporter
@@ -64,7 +70,8 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Inventory names of the hosts that keep the team's run records and drill reports. Updated after each run.
+        description: >-
+          Inventory names of the hosts that keep the team's run records and drill reports. Updated after each run.
       evidence_records_directory:
         type: path
         default: /var/lib/holdfast-records
@@ -96,7 +103,9 @@ argument_specs:
         description: Client-side measurements, as `rto_seconds`, `rpo_seconds` and `lost_acked_writes`.
       evidence_targets:
         type: dict
-        default: {rto_seconds: 900, rpo_seconds: 300}
+        default:
+          rto_seconds: 900
+          rpo_seconds: 300
         description: RTO and RPO targets in seconds. A drill that exceeds them fails in phase 8 Close.
   open: *main
   idle: *main
@@ -130,7 +139,9 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: One item per check. `right` is whether the argument is valid; `say` is the error message, which shows how to pass it.
+        description: >-
+          One item per check. `right` is whether the argument is valid; `say` is the error message, which shows how to
+          pass it.
   undo:
     short_description: Register rollback steps for a failure before phase 5 Switch
     options:
@@ -139,9 +150,9 @@ argument_specs:
         elements: dict
         default: []
         description: >-
-          Entry points that undo the next step, each with `role`, `tasks_from` and `vars`. They run in reverse order. With `always: true`
-          a step also runs after Switch has begun, or after an interruption; with `first: true` it runs before the others;
-          with `serial: 1` it runs on one host at a time.
+          Entry points that undo the next step, each with `role`, `tasks_from` and `vars`. They run in reverse order.
+          With `always: true` a step also runs after Switch has begun, or after an interruption;
+          with `first: true` it runs before the others; with `serial: 1` it runs on one host at a time.
   collect:
     short_description: Download the records of automatic failovers and scheduled restore tests from a host
     options: {}

@@ -1,4 +1,5 @@
-# Detects a checkout that is behind the last deployment. Deploying from it could bring back old images, old passwords or a former operator's key.
+# Detects a checkout that is behind the last deployment. Deploying from it could bring back old images, old passwords or
+# a former operator's key.
 - name: Read which checkout was last deployed
   deployed_checkout:
     path: "{{ __evidence_checkout_file }}"
@@ -7,15 +8,16 @@
 - name: Compare it with this checkout
   ansible.builtin.set_fact:
     __evidence_stale: >-
-      {{ lookup('checkout', inventory_dir, deployed=ansible_play_hosts | map('extract', hostvars, '__evidence_deployed') | map(attribute='record')) }}
+      {{ lookup('checkout', inventory_dir,
+      deployed=ansible_play_hosts | map('extract', hostvars, '__evidence_deployed') | map(attribute='record')) }}
   run_once: true
 
 - name: Check that the checkout is current
   ansible.builtin.assert:
     that: __evidence_stale == '' or evidence_accept_stale_checkout | bool or not __evidence_deploys
     fail_msg: >-
-      This checkout is stale, and would undo the last deployment. {{ __evidence_stale }} (To deploy it anyway, for example after the history was
-      rewritten, add -e accept_stale_checkout=true.)
+      This checkout is stale, and would undo the last deployment. {{ __evidence_stale }} (To deploy it anyway, for
+      example after the history was rewritten, add -e accept_stale_checkout=true.)
     quiet: true
   run_once: true
 

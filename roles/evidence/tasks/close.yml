@@ -4,8 +4,9 @@
       - evidence_measured.rto_seconds | default(0, true) <= evidence_targets.rto_seconds
       - evidence_measured.rpo_seconds | default(0, true) <= evidence_targets.rpo_seconds
     fail_msg: >-
-      The drill missed its targets: RTO {{ evidence_measured.rto_seconds | default(0, true) }} s (target {{ evidence_targets.rto_seconds }} s),
-      RPO {{ evidence_measured.rpo_seconds | default(0, true) }} s (target {{ evidence_targets.rpo_seconds }} s). The report shows where the time went.
+      The drill missed its targets: RTO {{ evidence_measured.rto_seconds | default(0, true) }} s (target
+      {{ evidence_targets.rto_seconds }} s), RPO {{ evidence_measured.rpo_seconds | default(0, true) }} s (target
+      {{ evidence_targets.rpo_seconds }} s). The report shows where the time went.
     quiet: true
   when: evidence_drill | bool and evidence_measured | length > 0
 

@@ -14,9 +14,9 @@
   ansible.builtin.assert:
     that: (evidence_confirmed or __evidence_typed.user_input | default('') | trim) == evidence_name
     fail_msg: >-
-      The confirmation '{{ (evidence_confirmed or __evidence_typed.user_input | default('') | trim) | evidence_printable }}'
-      is not '{{ evidence_name | evidence_printable }}'. Run the command again and type the name,
-      or add -e {{ evidence_name | evidence_option('confirm') }} if there is no terminal.
+      The confirmation '{{ (evidence_confirmed or __evidence_typed.user_input | default('') | trim)
+      | evidence_printable }}' is not '{{ evidence_name | evidence_printable }}'. Run the command again and type the
+      name, or add -e {{ evidence_name | evidence_option('confirm') }} if there is no terminal.
     quiet: true
   when: not ansible_check_mode and (evidence_confirmed != '' or __evidence_asks)
 

@@ -1,4 +1,5 @@
-# Records which checkout deployed to the host. Call before the first change to a host, and again after writing an inventory file.
+# Records which checkout deployed to the host. Call before the first change to a host, and again after writing an
+# inventory file.
 - name: Check the checkout
   ansible.builtin.include_tasks: checkout.yml
   when: ansible_play_hosts | map('extract', hostvars) | selectattr('__evidence_stale', 'undefined') | list | length > 0

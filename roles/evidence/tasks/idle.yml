@@ -13,6 +13,7 @@
       __evidence_found.lock.run | default('') in ['', evidence_current_run.name | default('none')]
       or __evidence_found.lock.age_seconds | default(0) | float > evidence_lock_stale_seconds | int
     fail_msg: >-
-      {{ __evidence_found.lock.holder | default('') }} has been running {{ __evidence_found.lock.runbook | default('') }} on {{ inventory_hostname }} since
-      {{ __evidence_found.lock.since | default('') }}. Wait for it to finish. If it was interrupted, run the same runbook again to resume it.
+      {{ __evidence_found.lock.holder | default('') }} has been running {{ __evidence_found.lock.runbook
+      | default('') }} on {{ inventory_hostname }} since {{ __evidence_found.lock.since | default('') }}.
+      Wait for it to finish. If it was interrupted, run the same runbook again to resume it.
     quiet: true

@@ -1,4 +1,5 @@
-# Hosts are locked one at a time, in the play's order, so of two competing runs the one that gets the first host gets all.
+# Hosts are locked one at a time, in the play's order, so of two competing runs the one that gets the first host gets
+# all.
 - name: Read the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
@@ -51,4 +52,6 @@
     quiet: true
   run_once: true  # each host that fails leaves ansible_play_hosts, which would change the result for the next
   vars:
-    __evidence_refusals: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken') | map(attribute='lock') }}"
+    __evidence_refusals: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken')
+      | map(attribute='lock') }}

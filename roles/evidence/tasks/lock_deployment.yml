@@ -3,7 +3,8 @@
 - name: Lock the hosts
   when: inventory_hostname == ansible_play_hosts | first
   vars:
-    __evidence_runbook_lock: "{{ __evidence_host | extract(hostvars, 'evidence_lock_file') | default(evidence_lock_file) }}"
+    __evidence_runbook_lock: >-
+      {{ __evidence_host | extract(hostvars, 'evidence_lock_file') | default(evidence_lock_file) }}
     __evidence_readable: "{{ __evidence_deployment_locks.results | selectattr('lock', 'defined') }}"
   block:
     - name: Read the deployment lock

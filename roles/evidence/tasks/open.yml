@@ -19,7 +19,9 @@
 - name: Read which SSH key logged in
   ansible.builtin.raw: cat "$SSH_USER_AUTH"
   become: false
-  vars: {ansible_become: false}  # sudo would drop the environment variable, and ansible_become in the inventory overrides `become: false`
+  # sudo would drop the environment variable, and ansible_become in the inventory overrides `become: false`
+  vars:
+    ansible_become: false
   register: __evidence_login
   changed_when: false
   failed_when: false  # on failure, the run record omits the operator's SSH key
@@ -33,8 +35,12 @@
           reason: "{{ evidence_reason }}"
           drill: "{{ evidence_drill | bool }}"
           targets: "{{ evidence_targets }}"
-          metrics: {hosts: "{{ evidence_metrics_hosts }}", directory: "{{ evidence_metrics_directory }}"}
-          records: {hosts: "{{ evidence_records_hosts }}", directory: "{{ evidence_records_directory }}"}
+          metrics:
+            hosts: "{{ evidence_metrics_hosts }}"
+            directory: "{{ evidence_metrics_directory }}"
+          records:
+            hosts: "{{ evidence_records_hosts }}"
+            directory: "{{ evidence_records_directory }}"
           addresses: "{{ evidence_addresses }}"
           auth_info: "{{ __evidence_login.stdout | default('') }}"
           operators: "{{ evidence_operators_directory }}"

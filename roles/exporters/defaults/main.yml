@@ -6,4 +6,14 @@ exporters_nodes: []
 exporters_image: ""
 exporters_nodes_image: ""
 exporters_redis_password: ""
-exporters_units: [auditd, chrony, docker, docker-registry, gdnsd, holdfast-.+, nftables, restic-rest-server, rsyslog, ssh]
+exporters_units:
+  - auditd
+  - chrony
+  - docker
+  - docker-registry
+  - gdnsd
+  - holdfast-.+
+  - nftables
+  - restic-rest-server
+  - rsyslog
+  - ssh

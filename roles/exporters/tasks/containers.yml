@@ -1,7 +1,9 @@
 - name: Assert that the images are pinned by digest
   ansible.builtin.assert:
     that: exporters_image is search('@sha256:') and exporters_nodes_image is search('@sha256:')
-    fail_msg: exporters_image or exporters_nodes_image has no digest. Run playbooks/images.yml, which builds the images and records their digests.
+    fail_msg: >-
+      exporters_image or exporters_nodes_image has no digest. Run playbooks/images.yml, which builds the images and
+      records their digests.
     quiet: true
   when: not ansible_check_mode
 
@@ -32,9 +34,9 @@
     group: root
     mode: "0644"
     validate: >-
-      docker run --rm --user 0 --network none --volume %s:/candidate.cfg:ro --volume /etc/holdfast/tls/monitoring:/etc/haproxy/tls:ro
-      --read-only --cap-drop ALL --cap-add DAC_OVERRIDE --cpus 1 --memory 256m --pids-limit 64 --security-opt no-new-privileges
-      {{ exporters_image }} -c -f /candidate.cfg
+      docker run --rm --user 0 --network none --volume %s:/candidate.cfg:ro
+      --volume /etc/holdfast/tls/monitoring:/etc/haproxy/tls:ro --read-only --cap-drop ALL --cap-add DAC_OVERRIDE
+      --cpus 1 --memory 256m --pids-limit 64 --security-opt no-new-privileges {{ exporters_image }} -c -f /candidate.cfg
   when: not ansible_check_mode or exporters_image != ''
   notify: Reload the containers exporter
 

@@ -28,7 +28,8 @@
     mode: "0755"
   loop: "{{ [''] + (['/containers', '/containers/tls', '/nodes'] if exporters_containers else []) }}"
 
-# The exporter rereads these for each request, so a renewal needs no restart. The containers mount role pki's files directly.
+# The exporter rereads these for each request, so a renewal needs no restart. The containers mount role pki's files
+# directly.
 - name: Write the exporter's certificate and key
   ansible.builtin.copy:
     src: "/etc/holdfast/tls/monitoring/{{ item }}"

@@ -1,6 +1,7 @@
 # The common names of the monitors' certificates, truncated to 64 characters as in role pki.
 __exporters_allowed: >-
-  {{ exporters_monitors | map(attribute='name') | map('regex_replace', '^', 'monitoring.') | map('truncate', 64, true, '', 0) | join(' ') }}
+  {{ exporters_monitors | map(attribute='name') | map('regex_replace', '^', 'monitoring.')
+  | map('truncate', 64, true, '', 0) | join(' ') }}
 
 # redis_exporter looks up each node's password by its target URL.
 __exporters_targets: >-

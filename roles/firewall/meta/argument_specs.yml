@@ -1,14 +1,15 @@
 argument_specs:
   main: &main
-    short_description: A host firewall in its own nftables table - default deny, effective before Docker's published ports
+    short_description: >-
+      A host firewall in its own nftables table - default deny, effective before Docker's published ports
     options:
       firewall_admin_networks:
         type: list
         elements: str
         required: true
         description: >-
-          Networks (CIDR or address) from which SSH is open, also while the host is isolated. The control machine, or its jump host, must be in one of
-          them.
+          Networks (CIDR or address) from which SSH is open, also while the host is isolated.
+          The control machine, or its jump host, must be in one of them.
       firewall_ssh_port:
         type: int
         required: true
@@ -21,10 +22,25 @@ argument_specs:
           Everything else that may reach the host, published container ports included. Setting it replaces Holdfast's
           own list; to add a port, use firewall_extra_openings.
         options: &opening
-          name: {type: str, required: true, description: What the opening is for; shown in the rules and in reports.}
-          ports: {type: list, elements: int, required: true, description: "Ports, 1 to 65535."}
-          protocol: {type: str, default: tcp, choices: [tcp, udp], description: Transport protocol.}
-          from: {type: list, elements: str, required: true, description: "Networks (CIDR or address); `any`; `containers` for this host's own containers."}
+          name:
+            type: str
+            required: true
+            description: What the opening is for; shown in the rules and in reports.
+          ports:
+            type: list
+            elements: int
+            required: true
+            description: "Ports, 1 to 65535."
+          protocol:
+            type: str
+            default: tcp
+            choices: [tcp, udp]
+            description: Transport protocol.
+          from:
+            type: list
+            elements: str
+            required: true
+            description: "Networks (CIDR or address); `any`; `containers` for this host's own containers."
       firewall_extra_openings:
         type: list
         elements: dict
@@ -45,11 +61,21 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Outbound TCP connections of the host that go to another address, for a NAT gateway that does not hairpin.
+        description: >-
+          Outbound TCP connections of the host that go to another address, for a NAT gateway that does not hairpin.
         options:
-          address: {type: str, required: true, description: The IPv4 address that programs connect to.}
-          port: {type: int, required: true, description: Its port.}
-          to: {type: str, required: true, description: The IPv4 address to connect to instead.}
+          address:
+            type: str
+            required: true
+            description: The IPv4 address that programs connect to.
+          port:
+            type: int
+            required: true
+            description: Its port.
+          to:
+            type: str
+            required: true
+            description: The IPv4 address to connect to instead.
       firewall_link_peers:
         type: list
         elements: str
@@ -58,7 +84,8 @@ argument_specs:
       firewall_isolation_seconds:
         type: int
         default: 0
-        description: Time after which an isolation ends by itself, as it then also does at a reboot; 0 to keep it until `rejoin`.
+        description: >-
+          Time after which an isolation ends by itself, as it then also does at a reboot; 0 to keep it until `rejoin`.
       firewall_revert_seconds:
         type: int
         default: 120

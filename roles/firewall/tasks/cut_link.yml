@@ -7,4 +7,5 @@
 
 - name: Isolate the host from those peers
   ansible.builtin.import_tasks: isolate.yml
-  vars: {__firewall_cut_peers: "{{ firewall_link_peers }}"}
+  vars:
+    __firewall_cut_peers: "{{ firewall_link_peers }}"

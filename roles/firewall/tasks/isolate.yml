@@ -1,5 +1,5 @@
-# Isolates the host at once, including established connections. Only SSH from the admin networks stays open. The isolation survives a reboot, unless it has a
-# time limit.
+# Isolates the host at once, including established connections. Only SSH from the admin networks stays open. The
+# isolation survives a reboot, unless it has a time limit.
 - name: Read the SSH port, which must stay open even if firewall_ssh_port is wrong
   ansible.builtin.import_tasks: ssh_port.yml
 

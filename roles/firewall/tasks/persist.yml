@@ -1,4 +1,5 @@
-# Removes the time limit of an isolation, without a gap. Fails if it has already ended. It is a single task because clients are waiting.
+# Removes the time limit of an isolation, without a gap. Fails if it has already ended. It is a single task because
+# clients are waiting.
 - name: Make the isolation persistent
   ansible.builtin.shell:
     cmd: |

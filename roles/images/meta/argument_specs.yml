@@ -1,6 +1,7 @@
 argument_specs:
   main: &main
-    short_description: Images built from this repository's Dockerfiles, pushed to the private registry and recorded by digest
+    short_description: >-
+      Images built from this repository's Dockerfiles, pushed to the private registry and recorded by digest
     options:
       images_list:
         type: list
@@ -49,8 +50,14 @@ argument_specs:
         default: []
         description: Minimum versions of Debian packages in images, in addition to Debian's security updates.
         options:
-          name: {type: str, required: true, description: Name of the binary package.}
-          version: {type: str, required: true, description: Minimum version. Images without the package are not affected.}
+          name:
+            type: str
+            required: true
+            description: Name of the binary package.
+          version:
+            type: str
+            required: true
+            description: Minimum version. Images without the package are not affected.
       images_holders:
         type: list
         elements: str
@@ -76,7 +83,9 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Versions that were rolled back, as recorded by role versions. Their sources are not rebuilt while another image is recorded.
+        description: >-
+          Versions that were rolled back, as recorded by role versions. Their sources are not rebuilt while another
+          image is recorded.
       images_refresh:
         type: bool
         default: false
@@ -102,7 +111,9 @@ argument_specs:
       images_recorded:
         type: dict
         required: true
-        description: The entries to pin, as a version from versions_file. `images` maps names to images, and `sources` to their source hashes where known.
+        description: >-
+          The entries to pin, as a version from versions_file. `images` maps names to images, and `sources` to their
+          source hashes where known.
   check:
     short_description: Write an image's SBOM, and fail if it has a package with a known vulnerability
     options:
@@ -111,8 +122,14 @@ argument_specs:
         required: true
         description: The image.
         options:
-          name: {type: str, required: true, description: Name of the bill of materials.}
-          reference: {type: str, required: true, description: The image's name in the host's Docker Engine.}
+          name:
+            type: str
+            required: true
+            description: Name of the bill of materials.
+          reference:
+            type: str
+            required: true
+            description: The image's name in the host's Docker Engine.
       images_sbom_directory:
         type: path
         required: true

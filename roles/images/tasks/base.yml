@@ -3,7 +3,8 @@
   register: __images_base
   changed_when: false
   # In check mode the engine may not be installed yet.
-  failed_when: __images_base.rc != 0 and 'No such image' not in __images_base.stderr | default('') and not ansible_check_mode
+  failed_when: >-
+    __images_base.rc != 0 and 'No such image' not in __images_base.stderr | default('') and not ansible_check_mode
   check_mode: false
 
 - name: Get the base image
@@ -13,7 +14,8 @@
       ansible.builtin.command: timeout 60 docker pull --quiet {{ images_base | quote }}
       register: __images_pull
       changed_when: __images_pull.rc == 0
-      # 124 is a timeout, as on a network that drops the request. After any failed pull, the next task builds the image instead.
+      # 124 is a timeout, as on a network that drops the request. After any failed pull, the next task builds the image
+      # instead.
       failed_when: __images_pull.rc not in [0, 1, 124]
 
     - name: Build the base image from Debian's packages
@@ -48,7 +50,13 @@
 
         - name: Import the root file system as the base image
           ansible.builtin.command:
-            argv: [docker, import, --change, 'CMD ["bash"]', "{{ images_build_directory }}/base.tar", "{{ images_base }}"]
+            argv:
+              - docker
+              - import
+              - --change
+              - 'CMD ["bash"]'
+              - "{{ images_build_directory }}/base.tar"
+              - "{{ images_base }}"
           changed_when: true
 
         - name: Remove the root file system

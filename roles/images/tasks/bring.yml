@@ -1,5 +1,5 @@
-# Refills an empty registry, after its host was replaced, from a host that has the recorded image. The digest stays the same, so no host
-# needs a redeployment.
+# Refills an empty registry, after its host was replaced, from a host that has the recorded image. The digest stays the
+# same, so no host needs a redeployment.
 - name: Find a host that has the image
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ images_locked[image.name] }}
   delegate_to: "{{ item }}"

@@ -8,8 +8,20 @@
 
 - name: Pack the image's sources
   ansible.builtin.command:
-    argv: [tar, -C, "{{ image.context }}", --exclude=build, --exclude=tests, --exclude=__pycache__, --exclude=.env, --exclude=.secrets,
-           "--exclude=.*_cache", "--exclude=*.egg-info", -czf, "{{ __images_archive }}", .]
+    argv:
+      - tar
+      - -C
+      - "{{ image.context }}"
+      - --exclude=build
+      - --exclude=tests
+      - --exclude=__pycache__
+      - --exclude=.env
+      - --exclude=.secrets
+      - "--exclude=.*_cache"
+      - "--exclude=*.egg-info"
+      - -czf
+      - "{{ __images_archive }}"
+      - .
   changed_when: true
   delegate_to: localhost
   become: false
@@ -42,12 +54,15 @@
     network: host
     rebuild: always
     nocache: true
-    secrets: "{{ [{'id': 'extra_ca', 'type': 'file', 'src': images_build_directory ~ '/extra_ca.pem'}] if images_extra_ca_certificates != '' else [] }}"
+    secrets: >-
+      {{ [{'id': 'extra_ca', 'type': 'file', 'src': images_build_directory ~ '/extra_ca.pem'}]
+      if images_extra_ca_certificates != '' else [] }}
 
 - name: Check the image before pushing it
   ansible.builtin.include_tasks: check.yml
   loop:
-    - {name: "{{ image.name }}", reference: "{{ images_registry_address }}/holdfast/{{ image.name }}:{{ __images_hashes[image.name][:12] }}"}
+    - name: "{{ image.name }}"
+      reference: "{{ images_registry_address }}/holdfast/{{ image.name }}:{{ __images_hashes[image.name][:12] }}"
   loop_control:
     loop_var: images_checked
     label: "{{ image.name }}"

@@ -1,8 +1,9 @@
 # Writes the SBOM of one local image (images_checked: {name, reference}) and checks it for known vulnerabilities.
 - name: List the image's packages and pending updates
   ansible.builtin.command:
-    argv: "{{ __images_shell + [images_checked.reference, '-s', '--']
-      + images_fixed_versions | map(attribute='name') | zip(images_fixed_versions | map(attribute='version')) | map('join', '=') | list }}"
+    argv: >-
+      {{ __images_shell + [images_checked.reference, '-s', '--'] + images_fixed_versions | map(attribute='name')
+      | zip(images_fixed_versions | map(attribute='version')) | map('join', '=') | list }}
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/files/inspect.sh') }}"
   register: __images_held
   changed_when: false
@@ -36,9 +37,9 @@
   ansible.builtin.assert:
     that: __images_unsafe == []
     fail_msg: >-
-      The image {{ images_checked.name }} contains vulnerable packages: {{ __images_unsafe | join('; ') }}. Nothing was pushed. For a Debian update,
-      rerun `holdfast-deploy images -i INVENTORY` to build with the newest packages. For an entry in images_fixed_versions, wait for
-      Debian's package, or remove the entry and record why.
+      The image {{ images_checked.name }} contains vulnerable packages: {{ __images_unsafe | join('; ') }}. Nothing
+      was pushed. For a Debian update, rerun `holdfast-deploy images -i INVENTORY` to build with the newest packages.
+      For an entry in images_fixed_versions, wait for Debian's package, or remove the entry and record why.
     quiet: true
   vars:
     __images_unsafe: >-
@@ -52,6 +53,8 @@
 
 - name: Scan the image
   ansible.builtin.command:
-    argv: "{{ [__images_scanner.stdout] + __images_scanner_arguments[__images_scanner.stdout | basename] + [images_checked.reference] }}"
+    argv: >-
+      {{ [__images_scanner.stdout] + __images_scanner_arguments[__images_scanner.stdout | basename]
+      + [images_checked.reference] }}
   changed_when: false
   when: __images_scanner.stdout != ''

@@ -3,7 +3,9 @@
 
 - name: Check whether the registry has the recorded images
   ansible.builtin.uri:
-    url: "https://{{ images_registry_address }}/v2/holdfast/{{ item.name }}/manifests/{{ images_locked[item.name] | split('@') | last }}"
+    url: >-
+      https://{{ images_registry_address }}/v2/holdfast/{{ item.name }}/manifests/{{ images_locked[item.name]
+      | split('@') | last }}
     method: HEAD
     url_username: "{{ images_registry_username }}"
     url_password: "{{ images_registry_password }}"
@@ -27,9 +29,9 @@
 - name: Report images that are skipped after a rollback
   ansible.builtin.debug:
     msg: >-
-      {{ item.key }} is not built: its sources are those of version {{ item.value.version }}, which was rolled back at {{ item.value.left.at }}
-      ({{ item.value.left.why }}). Hosts keep the recorded image. To retry that version, run
-      runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
+      {{ item.key }} is not built: its sources are those of version {{ item.value.version }}, which was
+      rolled back at {{ item.value.left.at }} ({{ item.value.left.why }}). Hosts keep the recorded image.
+      To retry that version, run runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
   loop: "{{ __images_rolled_back | dict2items | rejectattr('key', 'in', __images_up_to_date) }}"
   loop_control:
     label: "{{ item.key }}"

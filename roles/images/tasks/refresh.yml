@@ -3,7 +3,9 @@
   ansible.builtin.command:
     argv: "{{ __images_shell + [item, '-s'] }}"
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/files/inspect.sh') }}"
-  loop: "{{ __images_present.results | selectattr('status', 'eq', 200) | map(attribute='item.name') | images_to_inspect(images_locked, images_left) }}"
+  loop: >-
+    {{ __images_present.results | selectattr('status', 'eq', 200) | map(attribute='item.name')
+    | images_to_inspect(images_locked, images_left) }}
   register: __images_inspected
   changed_when: false
   failed_when: __images_inspected.rc != 0 and item in images_locked.values()  # a rolled-back image may be gone

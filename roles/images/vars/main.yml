@@ -1,9 +1,11 @@
-# Paths that are not sources of an image, relative to its directory: tests, caches, build output and the secrets of bin/quickstart.
+# Paths that are not sources of an image, relative to its directory: tests, caches, build output and the secrets of
+# bin/quickstart.
 __images_ignored: (^|/)(build|tests|benchmarks|__pycache__|\.secrets|\.[a-z_]+_cache|[^/]+\.egg-info)/
 
 # Where the control machine packs an image's sources before they go to the operations host.
 __images_archive: >-
-  {{ lookup('ansible.builtin.env', 'TMPDIR') | default('/tmp', true) }}/holdfast-{{ image.name }}-{{ __images_hashes[image.name][:12] }}.tar.gz
+  {{ lookup('ansible.builtin.env', 'TMPDIR')
+  | default('/tmp', true) }}/holdfast-{{ image.name }}-{{ __images_hashes[image.name][:12] }}.tar.gz
 
 # Make the scanners fail only for vulnerabilities that have a fix.
 __images_scanner_arguments:
@@ -12,7 +14,8 @@ __images_scanner_arguments:
 
 __images_header: "# Which image each service runs, by digest. Written by playbooks/images.yml.\n"
 
-# Images whose current sources belong to a rolled-back version. They are not rebuilt, so that the rollback stays in effect.
+# Images whose current sources belong to a rolled-back version. They are not rebuilt, so that the rollback stays in
+# effect.
 __images_rolled_back: "{{ __images_hashes | rolled_back_sources(images_locked, images_left) }}"
 
 # Images that are in the registry and were built from the current sources.
@@ -23,9 +26,26 @@ __images_lost_names: "{{ __images_wanted | lost_images(images_locked, __images_h
 __images_lost: "{{ images_list | selectattr('name', 'in', __images_lost_names) | list }}"
 
 # The command that runs files/inspect.sh in a container. Callers append the image.
-__images_shell: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
-                 --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh]
+__images_shell:
+  - docker
+  - run
+  - --rm
+  - --interactive
+  - --user=65534
+  - --read-only
+  - --tmpfs=/tmp
+  - --cap-drop=ALL
+  - --network
+  - host
+  - --cpus=1
+  - --memory=1g
+  - --pids-limit=128
+  - --security-opt=no-new-privileges
+  - --entrypoint
+  - sh
 
 # After refresh.yml: the output of files/inspect.sh per image, and the resulting updates.
-__images_contents: "{{ __images_inspected.results | default([]) | selectattr('rc', 'eq', 0) | items2dict(key_name='item', value_name='stdout') }}"
+__images_contents: >-
+  {{ __images_inspected.results | default([]) | selectattr('rc', 'eq', 0)
+  | items2dict(key_name='item', value_name='stdout') }}
 __images_updates: "{{ __images_up_to_date | image_updates(images_locked, images_left, __images_contents) }}"

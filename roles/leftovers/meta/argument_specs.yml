@@ -24,7 +24,8 @@ argument_specs:
         type: list
         elements: str
         default: "{{ [remove | default([])] | flatten }}"
-        description: Entries to remove, exactly as listed and prefixed with the host, from the operator's -e remove=[...].
+        description: >-
+          Entries to remove, exactly as listed and prefixed with the host, from the operator's -e remove=[...].
   preflight: *main
   list: *main
   remove: *main

@@ -1,6 +1,7 @@
 argument_specs:
   main: &main
-    short_description: One audit log per host, with logins, sudo, the service's writes and rejections, and kernel audit records
+    short_description: >-
+      One audit log per host, with logins, sudo, the service's writes and rejections, and kernel audit records
     options:
       logs_audit_days:
         type: int
@@ -10,8 +11,8 @@ argument_specs:
         type: int
         default: 5368709120
         description: >-
-          Total size of the host's rotated audit logs, above which the oldest are deleted regardless of age. The archive's upload buffer has
-          the same limit.
+          Total size of the host's rotated audit logs, above which the oldest are deleted regardless of age.
+          The archive's upload buffer has the same limit.
       logs_audit_file_max_bytes:
         type: int
         default: 104857600
@@ -35,15 +36,20 @@ argument_specs:
           - BREAKER_FORCED
           - BREAKER_RELEASED
         description: >-
-          Service audit events to copy into the host's audit log. The default covers writes, circuit breaker changes and rejected clients;
-          `all` adds reads. Each line costs about 300 bytes and some CPU.
+          Service audit events to copy into the host's audit log. The default covers writes, circuit breaker changes and
+          rejected clients; `all` adds reads. Each line costs about 300 bytes and some CPU.
       logs_collector:
         type: dict
         default: {}
-        description: The monitor that this host's audit log is sent to; empty for none. Its certificate is for monitoring.<name>.
+        description: >-
+          The monitor that this host's audit log is sent to; empty for none. Its certificate is for monitoring.<name>.
         options:
-          name: {type: str, description: Its inventory name.}
-          address: {type: str, description: Its address.}
+          name:
+            type: str
+            description: Its inventory name.
+          address:
+            type: str
+            description: Its address.
       logs_hides_addresses:
         type: bool
         default: false
@@ -55,7 +61,9 @@ argument_specs:
       logs_forward_host:
         type: str
         default: ""
-        description: Name or IPv4 address of a TLS syslog receiver for the audit and operational logs, as in its certificate; empty for none.
+        description: >-
+          Name or IPv4 address of a TLS syslog receiver for the audit and operational logs, as in its certificate;
+          empty for none.
       logs_forward_port:
         type: int
         default: 6514
@@ -66,7 +74,8 @@ argument_specs:
         description: PEM file on the control machine with that receiver's CA; empty for the host's system CAs.
   preflight: *main
   archive:
-    short_description: Upload the audit log hourly to a repository next to the host's backups (uses role backup's variables)
+    short_description: >-
+      Upload the audit log hourly to a repository next to the host's backups (uses role backup's variables)
     options:
       logs_audit_max_bytes: *max_bytes
   collect:
@@ -89,4 +98,6 @@ argument_specs:
       logs_collected_max_bytes:
         type: int
         default: 10737418240
-        description: Total size of the collected logs. Each host gets an equal share, above which its oldest files are deleted regardless of age.
+        description: >-
+          Total size of the collected logs. Each host gets an equal share, above which its oldest files are deleted
+          regardless of age.

@@ -1,6 +1,8 @@
 # Long-term storage: uploads the audit log every hour, next to the host's backups.
 - name: Set up the archive repository
-  ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
+  ansible.builtin.include_role:
+    name: backup
+    tasks_from: log_repository
 
 - name: Install the metric file writer
   ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml

@@ -32,11 +32,14 @@
     - {path: /etc/systemd/system/holdfast-logs-forward.service, mode: "0644"}
   register: __logs_forward_files
 
-# Also restart if __logs_files changed: the forwarder runs the same script as the sender, and program.yml may have updated it already.
+# Also restart if __logs_files changed: the forwarder runs the same script as the sender, and program.yml may have
+# updated it already.
 - name: Start the forwarder, or restart it after a change
   ansible.builtin.systemd_service:
     name: holdfast-logs-forward
-    state: "{{ 'restarted' if [__logs_forward_settings, __logs_forward_files, __logs_files | default({})] | select('changed') | list else 'started' }}"
+    state: >-
+      {{ 'restarted' if [__logs_forward_settings, __logs_forward_files, __logs_files | default({})] | select('changed')
+      | list else 'started' }}
     enabled: true
     daemon_reload: "{{ __logs_forward_files is changed }}"
   when: not ansible_check_mode

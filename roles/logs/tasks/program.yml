@@ -55,7 +55,8 @@
 - name: Start the service, or restart it after a change
   ansible.builtin.systemd_service:
     name: "holdfast-logs-{{ __logs_program }}"
-    state: "{{ 'restarted' if __logs_keys is changed or __logs_written is changed or __logs_files is changed else 'started' }}"
+    state: >-
+      {{ 'restarted' if __logs_keys is changed or __logs_written is changed or __logs_files is changed else 'started' }}
     enabled: true
     daemon_reload: "{{ __logs_files is changed }}"
   when: not ansible_check_mode

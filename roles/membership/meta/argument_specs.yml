@@ -10,7 +10,8 @@ argument_specs:
         type: list
         elements: str
         default: "{{ [gone | default([])] | flatten | map('split', ',') | flatten }}"
-        description: Addresses of departing hosts that are permanently lost (-e gone=). AP writes that only they had are lost.
+        description: >-
+          Addresses of departing hosts that are permanently lost (-e gone=). AP writes that only they had are lost.
   preflight: *main
   begin: *main
   change: *main

@@ -1,5 +1,5 @@
-# Moves clients from a departing host to other zones without a failed request. Its nodes keep running until they have left the region. Works
-# even if Docker was never installed.
+# Moves clients from a departing host to other zones without a failed request. Its nodes keep running until they have
+# left the region. Works even if Docker was never installed.
 - name: Stop the app instances while the edge forwards to other zones
   ansible.builtin.script: leave.sh stop ^app_
 

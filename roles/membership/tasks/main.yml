@@ -1,6 +1,7 @@
 # Plans the membership change that the inventory calls for, or fails with a fix. Changes nothing.
 # Sets membership_change, and adds the hosts that were removed from the inventory to the group `leaving`.
-# Needs upkeep_host_state (role upkeep, look.yml) and, on zone hosts, redis_node_active_regions (role redis_node, observe.yml).
+# Needs upkeep_host_state (role upkeep, look.yml) and, on zone hosts, redis_node_active_regions (role redis_node,
+# observe.yml).
 - name: Read the marker of an unfinished change
   ansible.builtin.command: cat {{ __membership_marker_file | quote }}
   register: __membership_marker
@@ -13,7 +14,8 @@
     __membership_report:
       region: "{{ upkeep_host_state.region }}"
       nodes: "{{ upkeep_host_state.nodes }}"
-      access: "{{ upkeep_host_state.access | combine(app_node_access | default({})) if upkeep_host_state.region else {} }}"
+      access: >-
+        {{ upkeep_host_state.access | combine(app_node_access | default({})) if upkeep_host_state.region else {} }}
       serving: "{{ redis_node_active_regions | default([]) }}"
       note: "{{ (__membership_marker.stdout or '{}') | from_json }}"
 

@@ -9,7 +9,9 @@
 - name: Check that the service supports membership changes
   ansible.builtin.assert:
     that: __membership_known.rc == 0
-    fail_msg: The running service is too old to change its membership. Nothing was changed. Revert the inventory, run playbooks/site.yml, then edit it again.
+    fail_msg: >-
+      The running service is too old to change its membership. Nothing was changed.
+      Revert the inventory, run playbooks/site.yml, then edit it again.
     quiet: true
 
 - name: Read which nodes vote
@@ -25,9 +27,11 @@
     fail_msg: >-
       Not all nodes of {{ membership_change.serving }} vote:
       {{ __membership_idle | join(', ') or __membership_result.why | default(__membership_votes.stderr) }}.
-      An unreachable node may hold AP writes that no other has. Run `sudo holdfast health` on {{ inventory_hostname }} for the next step. If a departing host is
-      permanently lost, add -e gone=<its address>. Nothing was changed.
+      An unreachable node may hold AP writes that no other has. Run `sudo holdfast health` on {{ inventory_hostname }}
+      for the next step. If a departing host is permanently lost, add -e gone=<its address>. Nothing was changed.
     quiet: true
   vars:
     __membership_result: "{{ __membership_votes.stdout_lines | select('match', '{') | map('from_json') | combine }}"
-    __membership_idle: "{{ (__membership_result.heal | default([]) + __membership_result.absent | default([])) | difference(membership_change.without) }}"
+    __membership_idle: >-
+      {{ (__membership_result.heal | default([]) + __membership_result.absent | default([]))
+      | difference(membership_change.without) }}

@@ -9,7 +9,9 @@
   ansible.builtin.assert:
     that: __membership_staying | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} runs {{ __membership_staying | join(', ') }}, which is not leaving. Add that host back to the inventory. Nothing was changed.
+      {{ inventory_hostname }} runs {{ __membership_staying | join(', ') }}, which is not leaving.
+      Add that host back to the inventory. Nothing was changed.
     quiet: true
   vars:
-    __membership_staying: "{{ __membership_here.files | map(attribute='path') | map('basename') | intersect(membership_change.wanted) }}"
+    __membership_staying: >-
+      {{ __membership_here.files | map(attribute='path') | map('basename') | intersect(membership_change.wanted) }}

@@ -1,7 +1,8 @@
-# The dashboards. Prometheus's console pages and the Grafana export are both generated from this list; `name` is the page's URL and Grafana uid.
-# unit: s, ms, B, B/s, /s, ratio (shown as a percentage) or none. limit: the threshold line, as a number or the name of a setting.
-# Every selector of a scraped metric has part_of="holdfast", so that a shared Prometheus shows none of its other targets here.
-# In a legend [[x]] is the label x.
+# The dashboards. Prometheus's console pages and the Grafana export are both generated from this list; `name` is the
+# page's URL and Grafana uid.
+# unit: s, ms, B, B/s, /s, ratio (shown as a percentage) or none. limit: the threshold line, as a number or the name of
+# a setting. Every selector of a scraped metric has part_of="holdfast", so that a shared Prometheus shows none of its
+# other targets here. In a legend [[x]] is the label x.
 - name: service
   title: Service
   panels:
@@ -18,11 +19,15 @@
       unit: s
       limit: latency_seconds
       queries:
-        "[[mode]] [[operation]]": histogram_quantile(0.99, sum by (mode, operation, le) (rate(app_request_latency_seconds_bucket{part_of="holdfast"}[1m])))
+        "[[mode]] [[operation]]": >-
+          histogram_quantile(0.99, sum by (mode, operation, le)
+          (rate(app_request_latency_seconds_bucket{part_of="holdfast"}[1m])))
     - title: "Rejected requests by status"
       unit: /s
       queries:
-        "[[status]]": sum by (status) (rate(app_requests_total{part_of="holdfast", status=~"rate_limited|unauthorized|forbidden|fenced|too_large"}[1m]))
+        "[[status]]": >-
+          sum by (status) (rate(app_requests_total{part_of="holdfast",
+          status=~"rate_limited|unauthorized|forbidden|fenced|too_large"}[1m]))
     - title: "Ready app instances per zone"
       queries:
         "[[zone]] [[proxy]]": haproxy_backend_active_servers{part_of="holdfast", proxy=~"cp_zone|ap_zone"}
@@ -69,7 +74,9 @@
       unit: ratio
       limit: 0.85
       queries:
-        "[[region]] [[node]]": max by (region, node) (redis_memory_used_bytes{part_of="holdfast"} / (redis_memory_max_bytes{part_of="holdfast"} > 0))
+        "[[region]] [[node]]": >-
+          max by (region, node) (redis_memory_used_bytes{part_of="holdfast"} /
+          (redis_memory_max_bytes{part_of="holdfast"} > 0))
 
 - name: regions
   title: Disaster recovery
@@ -79,7 +86,9 @@
         "[[region]]": region:serving:bool
     - title: "Automatic failover (agents in each state)"
       queries:
-        "[[state]]": sum by (state) (failover_state{part_of="holdfast"}) > 0 or on () label_replace(vector(0), "state", "no agents", "", "")
+        "[[state]]": >-
+          sum by (state) (failover_state{part_of="holdfast"}) > 0 or on () label_replace(vector(0), "state", "no
+          agents", "", "")
     - title: "Standby replication lag (threshold at the RPO)"
       unit: s
       limit: region_rpo_seconds
@@ -92,13 +101,19 @@
       unit: s
       queries:
         "RTO of [[runbook]]": max by (runbook) (holdfast_drill_rto_seconds{part_of="holdfast"})
-        "RPO of [[runbook]]": max by (runbook) (holdfast_drill_loss_window_seconds{part_of="holdfast"} or holdfast_drill_rpo_seconds{part_of="holdfast"})
+        "RPO of [[runbook]]": >-
+          max by (runbook) (holdfast_drill_loss_window_seconds{part_of="holdfast"} or
+          holdfast_drill_rpo_seconds{part_of="holdfast"})
     - title: "Time since last drill, backup and restore test"
       unit: s
       queries:
-        "drill of [[runbook]]": time() - max by (runbook) (holdfast_drill_last_success_timestamp_seconds{part_of="holdfast"})
-        "backup of [[instance]] [[node]]": time() - max by (instance, node) (holdfast_backup_last_success_timestamp_seconds{part_of="holdfast"})
-        "restore of [[host]] [[node]]": time() - max by (host, node) (holdfast_backup_verified_restore_last_success_timestamp_seconds{part_of="holdfast"})
+        "drill of [[runbook]]": >-
+          time() - max by (runbook) (holdfast_drill_last_success_timestamp_seconds{part_of="holdfast"})
+        "backup of [[instance]] [[node]]": >-
+          time() - max by (instance, node) (holdfast_backup_last_success_timestamp_seconds{part_of="holdfast"})
+        "restore of [[host]] [[node]]": >-
+          time() - max by (host, node)
+          (holdfast_backup_verified_restore_last_success_timestamp_seconds{part_of="holdfast"})
 
 - name: hosts
   title: Hosts
@@ -110,7 +125,8 @@
     - title: "Memory usage"
       unit: ratio
       queries:
-        "[[instance]]": 1 - node_memory_MemAvailable_bytes{part_of="holdfast"} / node_memory_MemTotal_bytes{part_of="holdfast"}
+        "[[instance]]": >-
+          1 - node_memory_MemAvailable_bytes{part_of="holdfast"} / node_memory_MemTotal_bytes{part_of="holdfast"}
     - title: "Free disk space (threshold 15%)"
       unit: ratio
       limit: 0.15
@@ -123,11 +139,14 @@
     - title: "Network traffic sent"
       unit: B/s
       queries:
-        "[[instance]]": sum by (instance) (rate(node_network_transmit_bytes_total{part_of="holdfast", device!~"lo|veth.*|br-.*|docker.*"}[1m]))
+        "[[instance]]": >-
+          sum by (instance) (rate(node_network_transmit_bytes_total{part_of="holdfast",
+          device!~"lo|veth.*|br-.*|docker.*"}[1m]))
     - title: "Time until certificate expiry"
       unit: s
       queries:
-        "[[instance]] [[port]] [[certificate]]": min by (instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time()
+        "[[instance]] [[port]] [[certificate]]": >-
+          min by (instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time()
     - title: "Scrape targets down"
       queries:
         "[[instance]] [[job]]": count by (instance, job) (up{part_of="holdfast"} == 0) or vector(0)

@@ -1,6 +1,7 @@
 argument_specs:
   files:
-    short_description: Exports the scrape configuration, alert rules, runbooks and Grafana dashboards for your own Prometheus
+    short_description: >-
+      Exports the scrape configuration, alert rules, runbooks and Grafana dashboards for your own Prometheus
     options:
       monitoring_files_directory:
         type: path
@@ -11,35 +12,67 @@ argument_specs:
           type: list
           elements: dict
           required: true
-          description: All monitors, ideally in different regions. Each scrapes every host and sends its alerts to every Alertmanager.
+          description: >-
+            All monitors, ideally in different regions. Each scrapes every host and sends its alerts to every
+            Alertmanager.
           options:
-            name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: IP address.}
+            name:
+              type: str
+              required: true
+              description: Inventory name.
+            address:
+              type: str
+              required: true
+              description: IP address.
         monitoring_hosts:
           type: list
           elements: dict
           required: true
           description: The hosts to scrape, in all regions.
           options:
-            name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: IP address.}
-            region: {type: str, description: "Region; empty for a host outside the regions."}
-            zone: {type: str, description: Zone.}
-            containers: {type: list, elements: str, description: The service's containers on the host.}
-            nodes: {type: list, elements: dict, description: "Redis nodes on the host, each with a name."}
+            name:
+              type: str
+              required: true
+              description: Inventory name.
+            address:
+              type: str
+              required: true
+              description: IP address.
+            region:
+              type: str
+              description: "Region; empty for a host outside the regions."
+            zone:
+              type: str
+              description: Zone.
+            containers:
+              type: list
+              elements: str
+              description: The service's containers on the host.
+            nodes:
+              type: list
+              elements: dict
+              description: "Redis nodes on the host, each with a name."
         monitoring_tls:
           type: list
           elements: dict
           default: []
-          description: TLS endpoints to check for certificate expiry, as hosts with a port. A server_name (SNI) selects edge_certificate_file.
+          description: >-
+            TLS endpoints to check for certificate expiry, as hosts with a port.
+            A server_name (SNI) selects edge_certificate_file.
         monitoring_name_servers:
           type: list
           elements: dict
           default: []
           description: The name servers to probe.
           options:
-            name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: IP address.}
+            name:
+              type: str
+              required: true
+              description: Inventory name.
+            address:
+              type: str
+              required: true
+              description: IP address.
         monitoring_domain:
           type: str
           required: true
@@ -79,7 +112,8 @@ argument_specs:
         monitoring_upkeep_days:
           type: int
           default: 14
-          description: Days without a successful `holdfast-deploy upkeep` after which UpkeepOverdue fires; 0 turns the alert off.
+          description: >-
+            Days without a successful `holdfast-deploy upkeep` after which UpkeepOverdue fires; 0 turns the alert off.
         monitoring_keeps_time:
           type: bool
           default: true
@@ -91,17 +125,23 @@ argument_specs:
         monitoring_playbook_command:
           type: str
           default: ansible-playbook <playbook> -i inventories/<env>
-          description: How operators run a playbook, for the commands in alerts and their pages. Its path replaces <playbook>.
+          description: >-
+            How operators run a playbook, for the commands in alerts and their pages. Its path replaces <playbook>.
         monitoring_runbook_base_url:
           type: str
           default: ""
-          description: URL of the directory that serves alerts.html, for each alert's runbook_url. If empty, /consoles on the Prometheus that sends the alert.
+          description: >-
+            URL of the directory that serves alerts.html, for each alert's runbook_url.
+            If empty, /consoles on the Prometheus that sends the alert.
         monitoring_data_directories:
           type: list
           elements: str
           default: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/holdfast/restic]
-          description: Directories with data or backups. A nearly full file system is critical if it holds one of them, Docker's data, logs or /.
-  # This entry point omits monitoring_receivers: argument validation would fail on a Go template in it before preflight can explain the mistake.
+          description: >-
+            Directories with data or backups. A nearly full file system is critical if it holds one of them, Docker's
+            data, logs or /.
+  # This entry point omits monitoring_receivers: argument validation would fail on a Go template in it before preflight
+  # can explain the mistake.
   preflight:
     short_description: Checks the settings and the alert receivers; changes nothing
     options: &settings
@@ -131,9 +171,16 @@ argument_specs:
         default: {}
         description: Read-only Prometheus access for `holdfast health` on the hosts; empty to disable it.
         options:
-          addresses: {type: list, elements: str, description: "Each Prometheus, as https://host:port."}
-          username: {type: str, description: User name.}
-          password: {type: str, description: Password.}
+          addresses:
+            type: list
+            elements: str
+            description: "Each Prometheus, as https://host:port."
+          username:
+            type: str
+            description: User name.
+          password:
+            type: str
+            description: Password.
       monitoring_health_image:
         type: str
         default: ""
@@ -142,11 +189,13 @@ argument_specs:
         type: list
         elements: path
         default: []
-        description: Alertmanager template files on the control machine. A relative path starts at the inventory's directory.
+        description: >-
+          Alertmanager template files on the control machine. A relative path starts at the inventory's directory.
       monitoring_heartbeat_url:
         type: str
         default: ""
-        description: URL of a dead man's switch outside your regions. It gets a POST at least once a minute while alerting works.
+        description: >-
+          URL of a dead man's switch outside your regions. It gets a POST at least once a minute while alerting works.
       monitoring_days:
         type: int
         default: 30
@@ -163,9 +212,12 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Alert receivers in Alertmanager's own format, named `critical` and `warning`. Put `!unsafe` before a Go template.
+        description: >-
+          Alert receivers in Alertmanager's own format, named `critical` and `warning`.
+          Put `!unsafe` before a Go template.
   run:
-    short_description: Restarts or reloads the daemons whose files have changed, such as the CA, and waits until they are ready
+    short_description: >-
+      Restarts or reloads the daemons whose files have changed, such as the CA, and waits until they are ready
     options: &password_options
       monitoring_password: &password
         type: str
@@ -186,8 +238,14 @@ argument_specs:
         required: true
         description: The monitors to call from the control machine. At least one must respond. Empty if there are none.
         options:
-          name: {type: str, required: true, description: Inventory name.}
-          address: {type: str, required: true, description: IP address.}
+          name:
+            type: str
+            required: true
+            description: Inventory name.
+          address:
+            type: str
+            required: true
+            description: IP address.
       monitoring_password: *password
       monitoring_ca_file: &ca
         type: path
@@ -209,7 +267,8 @@ argument_specs:
       monitoring_renewal:
         type: dict
         default: {}
-        description: Renew the silence while the runbook engine keeps `heartbeat_file` fresh, for at most `limit_seconds`.
+        description: >-
+          Renew the silence while the runbook engine keeps `heartbeat_file` fresh, for at most `limit_seconds`.
   expire:
     short_description: Internal. Expires the silences that drills have left. Only warns if no monitor responds
     options:
@@ -240,7 +299,9 @@ argument_specs:
       monitoring_link_cut:
         type: bool
         default: false
-        description: Whether only the link between the regions was cut. RegionUnseen then counts for either, as each monitor misses the other side.
+        description: >-
+          Whether only the link between the regions was cut. RegionUnseen then counts for either, as each monitor misses
+          the other side.
       monitoring_away_seconds:
         type: int
         default: 3600

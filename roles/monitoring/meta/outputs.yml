@@ -1,1 +1,3 @@
-monitoring_checklist: {from: verify, description: This monitor's checklist `items`.}
+monitoring_checklist:
+  from: verify
+  description: This monitor's checklist `items`.

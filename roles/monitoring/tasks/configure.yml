@@ -45,11 +45,11 @@
     - name: Stop with the error of htpasswd
       ansible.builtin.fail:
         msg: >-
-          htpasswd refused monitoring_username or monitoring_password: {{ __monitoring_users.stderr | default('it did not run') }}.
-          Correct the value, then run this again.
+          htpasswd refused monitoring_username or monitoring_password:
+          {{ __monitoring_users.stderr | default('it did not run') }}. Correct the value, then run this again.
 
-# Hosts may read metrics and alerts, but only operators may create silences. `users` is the number of hashes to include, which keeps the
-# hashes out of the loop items.
+# Hosts may read metrics and alerts, but only operators may create silences. `users` is the number of hashes to include,
+# which keeps the hashes out of the loop items.
 - name: Configure TLS and basic authentication
   ansible.builtin.template:
     src: web.yml.j2
@@ -107,7 +107,8 @@
   diff: false
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
-# Omit no_log, which would hide amtool's error message. That message cannot quote a secret, because amtool has already accepted the receivers.
+# Omit no_log, which would hide amtool's error message. That message cannot quote a secret, because amtool has already
+# accepted the receivers.
 - name: Configure Alertmanager's routes and receivers
   ansible.builtin.template:
     src: alertmanager.yml.j2

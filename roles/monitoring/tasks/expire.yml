@@ -1,4 +1,5 @@
-# Expires the silences that drills have left. It never fails, because monitors that are down must not hold up a recovery.
+# Expires the silences that drills have left. It never fails, because monitors that are down must not hold up a
+# recovery.
 - name: Expire the silences of drills
   monitoring_alerts:
     monitors: "{{ monitoring_asked | map(attribute='address') | list }}"
@@ -16,6 +17,8 @@
 
 - name: Warn that a silence may be left
   ansible.builtin.debug:
-    msg: "WARNING: a drill's silence may still be active; `sudo amtool silence query` on a monitor shows it. {{ __monitoring_expired.msg }}"
+    msg: >-
+      WARNING: a drill's silence may still be active; `sudo amtool silence query` on a monitor shows it.
+      {{ __monitoring_expired.msg }}
   run_once: true
   when: __monitoring_expired.msg is defined

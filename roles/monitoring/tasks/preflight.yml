@@ -1,7 +1,9 @@
 - name: Assert that the monitoring password is long enough
   ansible.builtin.assert:
     that: monitoring_password | length >= 16
-    fail_msg: monitoring_password needs at least 16 characters. Set vault_monitoring_password, or generate it with playbooks/secrets.yml.
+    fail_msg: >-
+      monitoring_password needs at least 16 characters. Set vault_monitoring_password, or generate it with
+      playbooks/secrets.yml.
     quiet: true
 
 - name: Verify the alert receivers
@@ -13,7 +15,8 @@
 - name: Warn about a missing receiver or heartbeat
   ansible.builtin.debug:
     msg: >-
-      {{ 'monitoring_receivers is empty: alerts appear on the monitors, but nobody is notified. ' if not monitoring_receivers else '' }}{{
+      {{ 'monitoring_receivers is empty: alerts appear on the monitors, but nobody is notified. '
+      if not monitoring_receivers else '' }}{{
          'monitoring_heartbeat_url is empty: a failure of all monitors would go unnoticed.' if monitoring_heartbeat_url == '' else '' }}
   when: not monitoring_receivers or monitoring_heartbeat_url == ''
   run_once: true

@@ -11,7 +11,10 @@
   monitoring_daemon:
     unit: "{{ item.unit }}"
     startup_files: "{{ item.startup }}"
-    reload_files: [/etc/holdfast/monitoring/*.yml, /etc/holdfast/monitoring/rules/*, /etc/holdfast/monitoring/templates/*]
+    reload_files:
+      - /etc/holdfast/monitoring/*.yml
+      - /etc/holdfast/monitoring/rules/*
+      - /etc/holdfast/monitoring/templates/*
     state_file: "/etc/holdfast/monitoring/{{ item.unit }}.applied"
     ready_url: "{{ item.ready }}"
     username: "{{ monitoring_username }}"

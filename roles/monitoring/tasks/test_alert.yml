@@ -23,8 +23,8 @@
   ansible.builtin.assert:
     that: __monitoring_deployed is not changed
     fail_msg: >-
-      Alertmanager's configuration on {{ inventory_hostname }} differs from the inventory, so the test would not use your receivers. First run
-      holdfast-deploy monitoring -i {{ inventory_dir | quote }}
+      Alertmanager's configuration on {{ inventory_hostname }} differs from the inventory, so the test would not use
+      your receivers. First run holdfast-deploy monitoring -i {{ inventory_dir | quote }}
     quiet: true
 
 - name: Send a test alert through each receiver

@@ -18,7 +18,10 @@
 
 - name: Record which alerts fired
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {facts: {alerts_fired_after_seconds: "{{ __monitoring_result.fired }}"}}}
+    data:
+      holdfast_evidence:
+        facts:
+          alerts_fired_after_seconds: "{{ __monitoring_result.fired }}"
   run_once: true
   when: *asked
 

@@ -1,1 +1,3 @@
-network_ssh_probe: {from: ssh, description: The hosts that accept SSH (`answering`).}
+network_ssh_probe:
+  from: ssh
+  description: The hosts that accept SSH (`answering`).

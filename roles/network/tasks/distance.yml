@@ -16,11 +16,14 @@
 
 - name: Compare the round trips with the inventory
   ansible.builtin.set_fact:
-    __network_distance: "{{ __network_hosts | network_distance(__network_measured, network_round_trip_ms | int, __network_may_refuse) }}"
+    __network_distance: >-
+      {{ __network_hosts | network_distance(__network_measured, network_round_trip_ms | int, __network_may_refuse) }}
   vars:
     __network_measured: >-
-      {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__network_links.milliseconds', default={}))) }}
-    # Refuse only a new deployment. In a runbook such as recover, or with --limit, empty hosts may belong to an existing one.
+      {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars)
+      | map(attribute='__network_links.milliseconds', default={}))) }}
+    # Refuse only a new deployment. In a runbook such as recover, or with --limit, empty hosts may belong to an existing
+    # one.
     __network_may_refuse: "{{ ansible_limit is undefined and lookup('ansible.builtin.env', 'HOLDFAST_RUN') == '' }}"
   run_once: true
 

@@ -1,5 +1,5 @@
-# Checks from the control machine that the first of network_ssh_hosts accepts SSH and has a known host key. Never adds a key to known_hosts,
-# and needs no reachable host.
+# Checks from the control machine that the first of network_ssh_hosts accepts SSH and has a known host key. Never adds a
+# key to known_hosts, and needs no reachable host.
 - name: Read the host's SSH handshake
   ansible.builtin.command:
     cmd: >-

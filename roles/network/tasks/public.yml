@@ -15,13 +15,16 @@
   ansible.builtin.assert:
     that: __network_verdict.problems | length == 0
     fail_msg: >-
-      {{ __network_verdict.problems | join(' ') }} Correct public_address in the inventory, or the address's NAT mapping or security group at your provider.
-      If it is right, skip this check with -e network_checks_connections=false. Nothing was changed.
+      {{ __network_verdict.problems | join(' ') }} Correct public_address in the inventory, or the address's NAT mapping
+      or security group at your provider. If it is right, skip this check with -e network_checks_connections=false.
+      Nothing was changed.
     quiet: true
   run_once: true
 
 - name: Warn of public addresses that cannot be verified
   ansible.builtin.debug:
-    msg: "WARNING: cannot verify the public_address of {{ __network_verdict.unverified | join(', ') }}: SSH does not answer there from the control machine."
+    msg: >-
+      WARNING: cannot verify the public_address of {{ __network_verdict.unverified | join(', ') }}: SSH does not answer
+      there from the control machine.
   run_once: true
   when: __network_verdict.unverified | length > 0

@@ -10,5 +10,7 @@
 
 - name: Record the hosts that are down, so that the run does not wait for them at its end
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {down: "{{ network_ssh_hosts | difference(network_ssh_probe.answering) }}"}}
+    data:
+      holdfast_evidence:
+        down: "{{ network_ssh_hosts | difference(network_ssh_probe.answering) }}"
   when: network_ssh_hosts is not subset(network_ssh_probe.answering)

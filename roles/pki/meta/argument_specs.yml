@@ -27,7 +27,8 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: One entry for each service of the host that has a key and a certificate, in /etc/holdfast/tls/<name>.
+        description: >-
+          One entry for each service of the host that has a key and a certificate, in /etc/holdfast/tls/<name>.
         options:
           name:
             type: str
@@ -44,7 +45,9 @@ argument_specs:
       pki_renew_before_days:
         type: float
         default: "{{ [60, pki_certificate_days | float * 2 / 3] | min }}"
-        description: A certificate is renewed when it has fewer days left than this. 60 by default, but at most two thirds of its lifetime.
+        description: >-
+          A certificate is renewed when it has fewer days left than this. 60 by default, but at most two thirds of its
+          lifetime.
       pki_supply_days:
         type: int
         default: 730
@@ -53,10 +56,18 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: The hosts that store the other hosts' future certificates. Without any, only a run of this role renews certificates.
+        description: >-
+          The hosts that store the other hosts' future certificates. Without any, only a run of this role renews
+          certificates.
         options:
-          name: {type: str, required: true, description: Its inventory name.}
-          address: {type: str, required: true, description: Its address as seen from this host.}
+          name:
+            type: str
+            required: true
+            description: Its inventory name.
+          address:
+            type: str
+            required: true
+            description: Its address as seen from this host.
       pki_hosts:
         type: list
         elements: str
@@ -74,7 +85,8 @@ argument_specs:
       pki_accepts_new_ca:
         type: bool
         default: false
-        description: Allow a host that trusts a different CA to switch to this one. Set it for a single run on all hosts.
+        description: >-
+          Allow a host that trusts a different CA to switch to this one. Set it for a single run on all hosts.
       pki_ca_stage:
         type: str
         default: "{{ stage | default('') }}"

@@ -2,7 +2,9 @@
 - name: Assert that the CA has both a certificate and a key, or neither
   ansible.builtin.assert:
     that: (pki_ca_file is file) == (pki_ca_key_file is file)
-    fail_msg: Either pki_ca_file ({{ pki_ca_file }}) or pki_ca_key_file ({{ pki_ca_key_file }}) is missing. Restore the CA's directory from a backup.
+    fail_msg: >-
+      Either pki_ca_file ({{ pki_ca_file }}) or pki_ca_key_file ({{ pki_ca_key_file }}) is missing.
+      Restore the CA's directory from a backup.
     quiet: true
 
 - name: Read the CA's certificate
@@ -27,10 +29,13 @@
 
 - name: Assert that the CA can sign
   ansible.builtin.assert:
-    that: __pki_ca_key.public_key_fingerprints.sha256 | default('no key') == __pki_ca.public_key_fingerprints.sha256 | default('no certificate')
+    that: >-
+      __pki_ca_key.public_key_fingerprints.sha256 | default('no key') == __pki_ca.public_key_fingerprints.sha256
+      | default('no certificate')
     fail_msg: >-
       {{ 'pki_ca_file (' ~ pki_ca_file ~ ') contains no certificate' if __pki_ca.public_key_fingerprints is undefined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') does not match pki_ca_file' if __pki_ca_key.public_key_fingerprints is defined
+      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') does not match pki_ca_file'
+      if __pki_ca_key.public_key_fingerprints is defined
       else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be decrypted with pki_ca_passphrase' }}
       ({{ __pki_ca.msg | default(__pki_ca_key.msg) | default('their public keys differ') }}).
       Restore the CA's directory from a backup, or fix vault_pki_ca_passphrase.
@@ -41,8 +46,8 @@
   ansible.builtin.assert:
     that: not __pki_ca.expired
     fail_msg: >-
-      pki_ca_file ({{ pki_ca_file }}) expired on {{ __pki_ca.not_after }} (UTC), so nothing it signs would be trusted. Create a new CA as described under "Lost
-      passphrase or key" in roles/pki/README.md.
+      pki_ca_file ({{ pki_ca_file }}) expired on {{ __pki_ca.not_after }} (UTC), so nothing it signs would be trusted.
+      Create a new CA as described under "Lost passphrase or key" in roles/pki/README.md.
     quiet: true
   when: pki_ca_file is file
 
@@ -57,9 +62,10 @@
     that: >-
       pki_accepts_new_ca | bool or __pki_trusted.stdout == '' or __pki_trusted.stdout | shares_certificate(__pki_ours)
     fail_msg: >-
-      {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}), so the other hosts would reject its new certificates. Pull the
-      inventory's repository. If the CA is not in it yet, run holdfast-deploy move-state on the machine that has the CA, and commit. To switch all hosts to
-      this CA at once, add -e pki_accepts_new_ca=true.
+      {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}),
+      so the other hosts would reject its new certificates. Pull the inventory's repository.
+      If the CA is not in it yet, run holdfast-deploy move-state on the machine that has the CA, and commit.
+      To switch all hosts to this CA at once, add -e pki_accepts_new_ca=true.
     quiet: true
   vars:
     __pki_ours: "{{ lookup('ansible.builtin.file', pki_ca_file) if pki_ca_file is file else '' }}"

@@ -1,4 +1,5 @@
-# New keys and certificates for every service of the host, whatever the old ones' age. Key and certificate change together, in one step.
+# New keys and certificates for every service of the host, whatever the old ones' age. Key and certificate change
+# together, in one step.
 - name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
@@ -24,7 +25,8 @@
 
 - name: Stage the new certificates
   ansible.builtin.import_tasks: issue.yml
-  vars: {__pki_stem: new}
+  vars:
+    __pki_stem: new
 
 # The lock keeps the renewal timer from running during the switch.
 - name: Switch to the new keys and certificates

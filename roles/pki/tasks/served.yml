@@ -6,8 +6,8 @@
     label: "{{ item.name }}"
   register: __pki_installed
 
-# Check over the network, because a service may still hold the old certificate after its file was replaced. The served certificate must be
-# the newest one, and must verify against the signing CA alone.
+# Check over the network, because a service may still hold the old certificate after its file was replaced. The served
+# certificate must be the newest one, and must verify against the signing CA alone.
 - name: Verify the served certificates from another host
   ansible.builtin.command:
     cmd: bash -euo pipefail

@@ -1,4 +1,5 @@
-# Run after issue.yml has run on all hosts of the play. No host stores its own future certificates, because an intruder would get them together with their keys.
+# Run after issue.yml has run on all hosts of the play. No host stores its own future certificates, because an intruder
+# would get them together with their keys.
 - name: Store the other hosts' future certificates
   pki_supply:
     directory: /var/lib/holdfast-certificates
@@ -24,7 +25,9 @@
 - name: Start or stop the distributor
   ansible.builtin.systemd_service:
     name: holdfast-certificates-serve.service
-    state: "{{ 'stopped' if not __pki_distributes else 'restarted' if __pki_units is changed or __pki_programs is changed else 'started' }}"
+    state: >-
+      {{ 'stopped' if not __pki_distributes else 'restarted' if __pki_units is changed or __pki_programs is changed
+      else 'started' }}
     enabled: "{{ __pki_distributes }}"
     daemon_reload: "{{ __pki_units is changed }}"
   when: not ansible_check_mode and (__pki_distributes or __pki_supplied is changed)

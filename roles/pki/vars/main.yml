@@ -1,6 +1,7 @@
 __pki_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 __pki_address: "^IP:(({{ __pki_octet }}\\.){3}{{ __pki_octet }}|(?=.*:.*:)[0-9A-Fa-f:.]+)$"
-__pki_no_addresses: "{{ pki_subject_alternative_names | select('match', 'IP:') | reject('match', __pki_address) | list }}"
+__pki_no_addresses: >-
+  {{ pki_subject_alternative_names | select('match', 'IP:') | reject('match', __pki_address) | list }}
 
 # The CA is backdated, so that hosts and clients whose clocks are behind the control machine's accept it at once.
 __pki_not_before: -1h
@@ -24,7 +25,8 @@ __pki_new_ca_key_file: "{{ pki_ca_key_file }}"
 
 # Holds the non-signing CA during a rotation: first the new one, then the old one until it is no longer trusted.
 __pki_rotation: "{{ pki_ca_key_file | dirname }}/rotation"
-__pki_stage_reached: "{{ 'accept' if (__pki_rotation ~ '/new.pem') is file else 'use' if (__pki_rotation ~ '/old.pem') is file else '' }}"
+__pki_stage_reached: >-
+  {{ 'accept' if (__pki_rotation ~ '/new.pem') is file else 'use' if (__pki_rotation ~ '/old.pem') is file else '' }}
 __pki_ca_steps:
   accept: 'openssl x509 -in "$1" > bundle; cat new.pem >> bundle; mv bundle "$1"'
   use: >-

@@ -1,4 +1,5 @@
-# --confirm is needed because the other region's nodes may be loading their first sync. It is safe, because Preflight found their hosts empty.
+# --confirm is needed because the other region's nodes may be loading their first sync. It is safe, because Preflight
+# found their hosts empty.
 - name: Activate the region at the new epoch
   ansible.builtin.command:
     argv: "{{ __recovery_adopt_command + recovery_plan.emptied | map('regex_replace', '^', '--without=') }}"

@@ -6,6 +6,6 @@
   ansible.builtin.assert:
     that: __recovery_record.activated | default(true)
     fail_msg: >-
-      A recovery of {{ inventory_hostname }} has begun, and has not restored the data yet. Resume it with `holdfast-deploy run recover -i INVENTORY`. To
-      abandon it, reinstall the hosts.
+      A recovery of {{ inventory_hostname }} has begun, and has not restored the data yet.
+      Resume it with `holdfast-deploy run recover -i INVENTORY`. To abandon it, reinstall the hosts.
     quiet: true

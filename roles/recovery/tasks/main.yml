@@ -3,8 +3,13 @@
   ansible.builtin.import_tasks: read.yml
 
 - name: Read the nodes' state
-  ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
+  ansible.builtin.include_role:
+    name: redis_node
+    tasks_from: observe
 
 - name: Record whether the host is empty
   ansible.builtin.set_fact:
-    recovery_host_state: {name: "{{ inventory_hostname }}", unused: "{{ redis_node_unused }}", record: "{{ __recovery_record }}"}
+    recovery_host_state:
+      name: "{{ inventory_hostname }}"
+      unused: "{{ redis_node_unused }}"
+      record: "{{ __recovery_record }}"

@@ -15,7 +15,8 @@
 - name: Choose the region, the nodes and the epoch
   ansible.builtin.set_fact:
     recovery_planned: >-
-      {{ __recovery_progress.plan or __recovery_found.backups | recovery_plan(recovery_regions, recovery_to, recovery_without, __recovery_progress.region) }}
+      {{ __recovery_progress.plan or __recovery_found.backups
+      | recovery_plan(recovery_regions, recovery_to, recovery_without, __recovery_progress.region) }}
 
 - name: Assert that the backups can be restored
   ansible.builtin.assert:

@@ -1,5 +1,5 @@
-# Checks that the old deployment is really gone. Otherwise both would serve, and mix their snapshots under the same names. Setting up the hosts usually takes
-# longer than this wait.
+# Checks that the old deployment is really gone. Otherwise both would serve, and mix their snapshots under the same
+# names. Setting up the hosts usually takes longer than this wait.
 - name: Wait until a running deployment would have uploaded another backup
   ansible.builtin.wait_for:
     timeout: "{{ [__recovery_wait_seconds, 1] | max }}"
@@ -18,7 +18,8 @@
   ansible.builtin.assert:
     that: __recovery_problems | length == 0
     fail_msg: >-
-      {{ __recovery_problems | join('; ') }}. Fix: {{ __recovery_again.backups | map(attribute='fix', default='') | select | unique | join('; ') }}.
+      {{ __recovery_problems | join('; ') }}.
+      Fix: {{ __recovery_again.backups | map(attribute='fix', default='') | select | unique | join('; ') }}.
     quiet: true
   vars:
     __recovery_problems: "{{ __recovery_again.backups | map(attribute='problem', default='') | select | unique }}"
@@ -27,8 +28,10 @@
   ansible.builtin.assert:
     that: __recovery_alive | length == 0
     fail_msg: >-
-      The old {{ __recovery_alive | join(', ') }} uploaded a backup during this run, so it is still running. Shut it down, then run the same command again.
-      To rehearse a recovery, set backup_repository to a copy of the repository.
+      The old {{ __recovery_alive | join(', ') }} uploaded a backup during this run, so it is still running. Shut it
+      down, then run the same command again. To rehearse a recovery, set backup_repository to a copy of the repository.
     quiet: true
   vars:
-    __recovery_alive: "{{ __recovery_again.backups | selectattr('uploaded', 'gt', recovery_plan.uploaded) | map(attribute='host') | unique }}"
+    __recovery_alive: >-
+      {{ __recovery_again.backups | selectattr('uploaded', 'gt', recovery_plan.uploaded) | map(attribute='host')
+      | unique }}

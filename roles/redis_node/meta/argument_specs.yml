@@ -12,10 +12,22 @@ argument_specs:
         required: true
         description: The nodes of this host.
         options:
-          name: {type: str, required: true, description: Name of the node and of its container.}
-          host: {type: str, required: true, description: Inventory name of the host.}
-          address: {type: str, required: true, description: Address at which the other zones reach the node.}
-          port: {type: int, required: true, description: TCP port (TLS) of the node.}
+          name:
+            type: str
+            required: true
+            description: Name of the node and of its container.
+          host:
+            type: str
+            required: true
+            description: Inventory name of the host.
+          address:
+            type: str
+            required: true
+            description: Address at which the other zones reach the node.
+          port:
+            type: int
+            required: true
+            description: TCP port (TLS) of the node.
       redis_node_peers:
         type: list
         elements: dict
@@ -36,7 +48,9 @@ argument_specs:
       redis_node_memory_limit_bytes:
         type: int
         default: "{{ redis_node_maxmemory_bytes | int * 2 }}"
-        description: Container memory limit, excluding the replication backlog. Twice the data by default, because an AOF rewrite copies pages.
+        description: >-
+          Container memory limit, excluding the replication backlog. Twice the data by default, because an AOF rewrite
+          copies pages.
       redis_node_cpus:
         type: str
         default: "1.0"
@@ -60,7 +74,8 @@ argument_specs:
       redis_node_metrics_password:
         type: str
         default: ""
-        description: Password of the Redis user `metrics`, which can read statistics but no keys. Empty disables the user.
+        description: >-
+          Password of the Redis user `metrics`, which can read statistics but no keys. Empty disables the user.
       redis_node_backup_password:
         type: str
         default: ""
@@ -89,15 +104,21 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: The other region's nodes; replication pairs nodes by name. Same format as redis_node_nodes. Empty with a single region.
+        description: >-
+          The other region's nodes; replication pairs nodes by name. Same format as redis_node_nodes.
+          Empty with a single region.
       redis_node_advertise_address:
         type: str
         default: ""
-        description: The address at which the other region reaches this host's nodes, if it differs from theirs in redis_node_nodes.
+        description: >-
+          The address at which the other region reaches this host's nodes, if it differs from theirs in
+          redis_node_nodes.
       redis_node_follows_at_first:
         type: bool
         default: false
-        description: Whether a new node starts as a replica of the other region. A deployment never changes the replication role of an existing node.
+        description: >-
+          Whether a new node starts as a replica of the other region. A deployment never changes the replication role of
+          an existing node.
       redis_node_write_bytes_per_second:
         type: int
         default: 65536
@@ -106,8 +127,8 @@ argument_specs:
         type: int
         default: 600
         description: >-
-          Longest replica outage that needs no full resync. Multiplied by redis_node_write_bytes_per_second, it gives the backlog, which is added to the memory
-          limits.
+          Longest replica outage that needs no full resync. Multiplied by redis_node_write_bytes_per_second, it gives
+          the backlog, which is added to the memory limits.
       redis_node_replace_lost:
         type: list
         elements: str
@@ -116,11 +137,15 @@ argument_specs:
       redis_node_has_agent:
         type: bool
         default: false
-        description: Whether the failover agent and the switchover worker, which run as the nodes' user, may rewrite their role files.
+        description: >-
+          Whether the failover agent and the switchover worker, which run as the nodes' user, may rewrite their role
+          files.
       redis_node_planned:
         type: bool
         default: false
-        description: For promote. True in a switchover, where the old primaries are running but fenced and should become replicas without a full resync.
+        description: >-
+          For promote. True in a switchover, where the old primaries are running but fenced and should become replicas
+          without a full resync.
       redis_node_without:
         type: list
         elements: str

@@ -31,7 +31,8 @@
   changed_when: "'Reloaded' in __redis_node_tls.stdout"
   when: not ansible_check_mode
 
-# Changing limits in the Compose file would recreate the container. Keep the original ones there; limits.yml applies the current ones.
+# Changing limits in the Compose file would recreate the container. Keep the original ones there; limits.yml applies the
+# current ones.
 - name: Read the containers' original resource limits
   ansible.builtin.command: cat /opt/holdfast/redis_node.yaml
   register: __redis_node_compose

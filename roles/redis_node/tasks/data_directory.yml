@@ -15,14 +15,16 @@
 - name: Assert that the node's data is still present
   ansible.builtin.assert:
     that: >-
-      __redis_node_data.results | selectattr('stat.exists') | length > 0
-      or not __redis_node_record.stat.exists or node.name in [redis_node_replace_lost] | flatten | map('split', ',') | flatten
+      __redis_node_data.results | selectattr('stat.exists') | length > 0 or not __redis_node_record.stat.exists
+      or node.name in [redis_node_replace_lost] | flatten | map('split', ',') | flatten
     fail_msg: >-
-      {{ node.name }} has run on {{ inventory_hostname }} before, but {{ redis_node_data_directory }}/{{ node.name }} has no append-only file. Mount or restore
-      the directory. If the data is permanently lost, rerun with -e '{"redis_node_replace_lost": ["{{ node.name }}"]}'.
+      {{ node.name }} has run on {{ inventory_hostname }} before, but {{ redis_node_data_directory }}/{{ node.name }}
+      has no append-only file. Mount or restore the directory. If the data is permanently lost, rerun with
+      -e '{"redis_node_replace_lost": ["{{ node.name }}"]}'.
     quiet: true
 
-# Backups and the backup server also live here. Created implicitly with the node's mode, the directory would lock them out.
+# Backups and the backup server also live here. Created implicitly with the node's mode, the directory would lock them
+# out.
 - name: Make the parent of the data directory traversable
   ansible.builtin.file:
     path: "{{ redis_node_data_directory | dirname }}"
@@ -37,10 +39,18 @@
     group: root
     mode: "{{ item.mode }}"
   loop:
-    - {path: "{{ redis_node_data_directory }}/{{ node.name }}", owner: "10002", mode: "0700"}
-    - {path: "/etc/holdfast/redis/{{ node.name }}", owner: "{{ '10002' if redis_node_has_agent | bool else 'root' }}", mode: "0755"}
-    - {path: "/etc/holdfast/redis/{{ node.name }}/tls", owner: root, mode: "0755"}
-    - {path: "/etc/holdfast/redis/{{ node.name }}/secrets", owner: "10002", mode: "0500"}
+    - path: "{{ redis_node_data_directory }}/{{ node.name }}"
+      owner: "10002"
+      mode: "0700"
+    - path: "/etc/holdfast/redis/{{ node.name }}"
+      owner: "{{ '10002' if redis_node_has_agent | bool else 'root' }}"
+      mode: "0755"
+    - path: "/etc/holdfast/redis/{{ node.name }}/tls"
+      owner: root
+      mode: "0755"
+    - path: "/etc/holdfast/redis/{{ node.name }}/secrets"
+      owner: "10002"
+      mode: "0500"
   loop_control:
     label: "{{ item.path }}"
 
@@ -57,4 +67,6 @@
     - {dest: "/etc/holdfast/redis/{{ node.name }}/recorded", content: "This node has had data on this host.\n"}
   loop_control:
     label: "{{ item.dest }}"
-  when: __redis_node_data.results | selectattr('stat.exists') | length == 0 and not (ansible_check_mode and not __redis_node_record.stat.exists)
+  when: >-
+    __redis_node_data.results | selectattr('stat.exists') | length == 0
+    and not (ansible_check_mode and not __redis_node_record.stat.exists)

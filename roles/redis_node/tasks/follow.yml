@@ -1,7 +1,9 @@
-# Makes this host's nodes replicas of the same-named nodes in the other region. Their data is REPLACED: export unreplicated writes first.
+# Makes this host's nodes replicas of the same-named nodes in the other region. Their data is REPLACED: export
+# unreplicated writes first.
 - name: Check that the other region's nodes are primaries
   ansible.builtin.command: >-
-    docker exec {{ item.name }} redis-cli -h {{ __redis_node_namesakes[item.name].address }} -p {{ __redis_node_namesakes[item.name].port }} --raw role
+    docker exec {{ item.name }} redis-cli -h {{ __redis_node_namesakes[item.name].address }}
+    -p {{ __redis_node_namesakes[item.name].port }} --raw role
   loop: "{{ redis_node_nodes }}"
   loop_control:
     label: "{{ item.name }}"
@@ -16,8 +18,9 @@
 - name: Persist the role before changing it
   ansible.builtin.import_tasks: record.yml
 
-# One node at a time across all hosts: a full resync loads its primary, and the active region needs a quorum of unloaded nodes.
-# Wait for the AOF rewrite too: until it ends, a power failure brings back the old data, and it uses disk and CPU that a failover needs.
+# One node at a time across all hosts: a full resync loads its primary, and the active region needs a quorum of unloaded
+# nodes. Wait for the AOF rewrite too: until it ends, a power failure brings back the old data, and it uses disk and CPU
+# that a failover needs.
 - name: Start replication and wait for the sync and AOF rewrite
   ansible.builtin.command:
     argv:

@@ -1,5 +1,5 @@
-# Stops the nodes in redis_node_only, unless that would lose quorum. They keep their data and stay stopped, even across a reboot, until
-# `docker start`.
+# Stops the nodes in redis_node_only, unless that would lose quorum. They keep their data and stay stopped, even across
+# a reboot, until `docker start`.
 - name: Check quorum without each node
   ansible.builtin.include_tasks: majority.yml
   loop: "{{ redis_node_nodes | selectattr('name', 'in', redis_node_only) }}"

@@ -1,7 +1,8 @@
 # Applies maxmemory and the containers' resource limits without a restart.
 # The containers come first, because a node that keeps running out of memory cannot answer.
 - name: Read the containers' resource limits
-  ansible.builtin.command: docker inspect --format {% raw %}'{{.HostConfig.NanoCpus}} {{.HostConfig.Memory}}'{% endraw %} {{ item.name }}
+  ansible.builtin.command: >-
+    docker inspect --format {% raw %}'{{.HostConfig.NanoCpus}} {{.HostConfig.Memory}}'{% endraw %} {{ item.name }}
   loop: "{{ redis_node_nodes }}"
   loop_control:
     label: "{{ item.name }}"
@@ -11,8 +12,8 @@
 # --memory-swap must change with --memory. Docker's default is twice the memory.
 - name: Update the containers' resource limits
   ansible.builtin.command: >-
-    docker update --cpus {{ redis_node_cpus }} --memory {{ __redis_node_container_bytes }} --memory-swap {{ __redis_node_container_bytes | int * 2 }}
-    {{ item.item.name }}
+    docker update --cpus {{ redis_node_cpus }} --memory {{ __redis_node_container_bytes }}
+    --memory-swap {{ __redis_node_container_bytes | int * 2 }} {{ item.item.name }}
   loop: "{{ __redis_node_limits.results | rejectattr('stdout', 'eq', __redis_node_wanted) }}"
   loop_control:
     label: "{{ item.item.name }}"
@@ -28,5 +29,7 @@
 
 - name: Set maxmemory
   ansible.builtin.command: docker exec {{ item }} redis-cli -e config set maxmemory {{ __redis_node_data_bytes }}
-  loop: "{{ __redis_node_started.nodes | rejectattr('maxmemory', 'eq', __redis_node_data_bytes | int) | map(attribute='name') }}"
+  loop: >-
+    {{ __redis_node_started.nodes | rejectattr('maxmemory', 'eq', __redis_node_data_bytes | int)
+    | map(attribute='name') }}
   changed_when: true

@@ -1,4 +1,5 @@
-# A replica reads its primary's address only at startup. Repoint it only if the new primary votes: an empty one would wipe the replica.
+# A replica reads its primary's address only at startup. Repoint it only if the new primary votes: an empty one would
+# wipe the replica.
 - name: Point replicas at their primary's new address
   ansible.builtin.shell:
     cmd: |

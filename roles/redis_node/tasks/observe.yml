@@ -10,4 +10,5 @@
     redis_node_active_regions: "{{ __redis_node_observed.nodes | nodes_active_regions }}"
     redis_node_voting: "{{ __redis_node_observed.nodes | nodes_voting }}"
     redis_node_unused: "{{ __redis_node_observed.nodes | nodes_unused }}"
-    redis_node_new_nodes: "{{ __redis_node_observed.nodes | selectattr('recorded_role', 'none') | map(attribute='name') }}"
+    redis_node_new_nodes: >-
+      {{ __redis_node_observed.nodes | selectattr('recorded_role', 'none') | map(attribute='name') }}

@@ -25,9 +25,11 @@
   ansible.builtin.assert:
     that: __redis_node_behind | length == 0
     fail_msg: >-
-      Removing {{ inventory_hostname }} would lose unreplicated AP writes: {{ __redis_node_behind | join(', ') }}. Its node is still running and its zone
-      accepts no writes. Run `sudo holdfast health` on a lagging host, fix the cause, and rerun this command.
+      Removing {{ inventory_hostname }} would lose unreplicated AP writes: {{ __redis_node_behind | join(', ') }}.
+      Its node is still running and its zone accepts no writes. Run `sudo holdfast health` on a lagging host, fix the
+      cause, and rerun this command.
     quiet: true
   vars:
     __redis_node_behind: >-
-      {{ __redis_node_passed_on.results | selectattr('rc', 'defined') | rejectattr('rc', 'eq', 0) | map(attribute='stdout') | list }}
+      {{ __redis_node_passed_on.results | selectattr('rc', 'defined') | rejectattr('rc', 'eq', 0)
+      | map(attribute='stdout') | list }}

@@ -19,7 +19,9 @@
   changed_when: __redis_node_plan is changed and ansible_check_mode
 
 - name: Clean up after an interrupted run
-  ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}
+  ansible.builtin.include_role:
+    name: docker_engine
+    tasks_from: settled
   when: __redis_node_plan.actions | default([]) | length > 0 and not ansible_check_mode
 
 # A node that has outgrown its original memory limit could not load its data under it.

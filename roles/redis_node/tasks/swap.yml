@@ -1,5 +1,5 @@
-# After a planned promotion, the fenced former primaries become replicas at once if they have written nothing since, which needs no full resync.
-# `follow` resyncs the others and reports their errors, so Docker errors are tolerated here.
+# After a planned promotion, the fenced former primaries become replicas at once if they have written nothing since,
+# which needs no full resync. `follow` resyncs the others and reports their errors, so Docker errors are tolerated here.
 - name: Demote the old primaries that need no full resync
   ansible.builtin.command:
     argv:
@@ -21,7 +21,8 @@
   changed_when: "'follows' in __redis_node_swapped.stdout_lines"
   failed_when: __redis_node_swapped.rc not in [0, 1, 126, 137]
 
-# Persist this now, because the run may end before follow.yml. A node would then restart as a primary with the other region's data.
+# Persist this now, because the run may end before follow.yml. A node would then restart as a primary with the other
+# region's data.
 - name: Write the demoted nodes' replication configuration
   ansible.builtin.lineinfile:
     path: "/etc/holdfast/redis/{{ item.item.name }}/replication.conf"

@@ -30,15 +30,17 @@
   failed_when: __redis_node_users_loaded.rc not in [0, 1]
   check_mode: false
 
-# Always reload, in case the ACLs were edited at runtime. Do so before replacing the operator password that redis-cli reads. A later task
-# retries with the new password, in case an earlier run was interrupted in between.
+# Always reload, in case the ACLs were edited at runtime. Do so before replacing the operator password that redis-cli
+# reads. A later task retries with the new password, in case an earlier run was interrupted in between.
 - name: Reload the ACLs on running nodes
   ansible.builtin.command:
     argv: [docker, exec, "{{ item }}", sh, -c, "{{ __redis_node_load_users }}"]
   loop: "{{ __redis_node_observed.nodes | selectattr('running') | map(attribute='name') }}"
   register: __redis_node_users_given
   changed_when: "'changed' in __redis_node_users_given.stdout_lines"
-  failed_when: __redis_node_users_given.rc != 0 and 'WRONGPASS' not in __redis_node_users_given.stdout ~ __redis_node_users_given.stderr
+  failed_when: >-
+    __redis_node_users_given.rc != 0 and 'WRONGPASS' not in __redis_node_users_given.stdout
+    ~ __redis_node_users_given.stderr
   when: not ansible_check_mode
 
 - name: Write the operator's password
@@ -61,7 +63,8 @@
     label: "{{ item.item }}"
   changed_when: true
 
-# Applies to the next connection; an established link stays up. -x reads stdin, because arguments are visible and would be split.
+# Applies to the next connection; an established link stays up. -x reads stdin, because arguments are visible and would
+# be split.
 - name: Set the replication password on running nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0.name }} redis-cli -x config set masterauth
@@ -79,10 +82,12 @@
 - name: Report a node that rejected the replication password
   ansible.builtin.fail:
     msg: >-
-      {{ __redis_node_refusals[0].item[0].name }} rejected the replication password:
-      {{ (__redis_node_refusals[0].stdout ~ ' ' ~ __redis_node_refusals[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
+      {{ __redis_node_refusals[0].item[0].name }} rejected the replication password: {{ (__redis_node_refusals[0].stdout
+      ~ ' ' ~ __redis_node_refusals[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
   vars:
-    __redis_node_refusals: "{{ __redis_node_masterauth.results | selectattr('rc', 'defined') | rejectattr('stdout', 'search', '(?m)^OK$') | list }}"
+    __redis_node_refusals: >-
+      {{ __redis_node_masterauth.results | selectattr('rc', 'defined') | rejectattr('stdout', 'search', '(?m)^OK$')
+      | list }}
   when: __redis_node_refusals | length > 0
 
 - name: Record the loaded ACLs

@@ -5,7 +5,9 @@ argument_specs:
       region_epoch:
         type: int
         default: 0
-        description: The region epoch that fence, unfence and promote write. It is above every epoch seen, or that of the fence to lift.
+        description: >-
+          The region epoch that fence, unfence and promote write. It is above every epoch seen, or that of the fence to
+          lift.
       region_reason:
         type: str
         default: ""
@@ -13,12 +15,15 @@ argument_specs:
       region_changes_nodes:
         type: bool
         default: false
-        description: Whether recorded lets the inventory differ from the deployed nodes. Set by runbooks/change_zones.yml; never set it in an inventory.
+        description: >-
+          Whether recorded lets the inventory differ from the deployed nodes. Set by runbooks/change_zones.yml;
+          never set it in an inventory.
       region_without:
         type: list
         elements: str
         default: "{{ without | default([]) | node_names(region_nodes | default([])) }}"
-        description: Permanently lost nodes to leave out of a promotion (-e without=). Writes that only they had are lost.
+        description: >-
+          Permanently lost nodes to leave out of a promotion (-e without=). Writes that only they had are lost.
       region_nodes: &nodes
         type: list
         elements: dict
@@ -47,7 +52,9 @@ argument_specs:
       region_replay:
         type: str
         default: "{{ replay | default('') }}"
-        description: What to do with unreplicated writes (-e replay=). safe writes back those whose keys have not changed since; none writes nothing back.
+        description: >-
+          What to do with unreplicated writes (-e replay=). safe writes back those whose keys have not changed since;
+          none writes nothing back.
       region_export_file:
         type: path
         required: true
@@ -128,12 +135,15 @@ argument_specs:
       region_probe_timeout_seconds:
         type: int
         default: 5
-        description: How long a host's SSH server or Docker may take to answer before a disaster runbook continues without that host.
+        description: >-
+          How long a host's SSH server or Docker may take to answer before a disaster runbook continues without that
+          host.
       region_probe_hosts:
         type: list
         elements: str
         default: "{{ evidence_records_hosts | default([]) }}"
-        description: Hosts outside the play to probe at the same time, so that the run does not wait for them at its end.
+        description: >-
+          Hosts outside the play to probe at the same time, so that the run does not wait for them at its end.
   skip_broken:
     short_description: Like skip_down, and also drop the hosts without Docker or disk space
     options: *probe

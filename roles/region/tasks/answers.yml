@@ -1,2 +1,5 @@
 - name: Check SSH connectivity
-  ansible.builtin.import_role: {name: network, tasks_from: ssh, rolespec_validate: false}
+  ansible.builtin.import_role:
+    name: network
+    tasks_from: ssh
+    rolespec_validate: false

@@ -1,6 +1,7 @@
 # Sets region_auto_failover from `holdfast region auto`. The state is unknown if that fails, as in an older release.
 - name: Read the state of automatic failover
-  holdfast_command: {argv: [region, auto]}
+  holdfast_command:
+    argv: [region, auto]
   register: __region_auto_status
   changed_when: false
   failed_when: false  # must not block a manual failover

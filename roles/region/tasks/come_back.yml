@@ -1,7 +1,9 @@
 # Starts a fenced, lost or isolated region, keeps it fenced, and exports its unreplicated writes.
 - name: Fence the nodes before they become reachable
   ansible.builtin.import_tasks: fence.yml
-  vars: {__region_fence_seconds: 120}  # a longer timeout: a host that has just started is busy, and the other region serves meanwhile
+  # a longer timeout: a host that has just started is busy, and the other region serves meanwhile
+  vars:
+    __region_fence_seconds: 120
 
 - name: Start the region
   ansible.builtin.import_tasks: start.yml
@@ -13,7 +15,9 @@
   when: region_replay == 'safe'
   block:
     - name: Replay writes whose keys have not changed since
-      ansible.builtin.include_role: {name: drill, tasks_from: replay}
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: replay
   always:
     - name: Count the recovered writes
       ansible.builtin.import_tasks: count_unreplicated.yml

@@ -3,6 +3,7 @@
     data:
       holdfast_evidence:
         facts:
-          unreplicated_writes: "{{ __region_compared.stdout | default('') | region_unreplicated(drill_replay_result.stdout | default('')) }}"
+          unreplicated_writes: >-
+            {{ __region_compared.stdout | default('') | region_unreplicated(drill_replay_result.stdout | default('')) }}
   run_once: true
   when: not ansible_check_mode

@@ -1,4 +1,5 @@
-# Makes this region's nodes reject requests with a lower epoch. Every host fences all the nodes it can reach. It is safe to repeat.
+# Makes this region's nodes reject requests with a lower epoch. Every host fences all the nodes it can reach. It is safe
+# to repeat.
 - name: Fence the nodes
   holdfast_command:
     argv: "{{ __region_fence }}"
@@ -9,5 +10,7 @@
 
 - name: Record the fenced nodes
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {facts: "{{ {'fence by ' ~ inventory_hostname: __region_fenced.stdout | from_json} }}"}}
+    data:
+      holdfast_evidence:
+        facts: "{{ {'fence by ' ~ inventory_hostname: __region_fenced.stdout | from_json} }}"
   when: not ansible_check_mode

@@ -1,4 +1,5 @@
-# Writes each key's newest version to all reachable nodes of this region, while it serves. `holdfast compare` lists any exceptions.
+# Writes each key's newest version to all reachable nodes of this region, while it serves. `holdfast compare` lists any
+# exceptions.
 - name: Write the newest versions to the nodes that lack them
   holdfast_command:
     argv: "{{ __region_compare + ['--heal'] }}"

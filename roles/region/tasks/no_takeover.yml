@@ -5,5 +5,5 @@
 - name: Fail with the agents' reason
   ansible.builtin.fail:
     msg: >-
-      {{ region }} did not take over ({{ region_auto_failover.state }}): {{ region_auto_failover.reason }}. If no region serves, run dr_failover without
-      drill and by.
+      {{ region }} did not take over ({{ region_auto_failover.state }}): {{ region_auto_failover.reason }}.
+      If no region serves, run dr_failover without drill and by.

@@ -1,7 +1,8 @@
 # Activates this region when neither is active. One host acts for the region. Changes nothing if it is already active.
 - name: Activate the region at the new epoch
   holdfast_command:
-    argv: "{{ __region_open + ['--epoch', region_epoch | int | string, '--reason=' ~ region_reason, '--confirm', region] }}"
+    argv: >-
+      {{ __region_open + ['--epoch', region_epoch | int | string, '--reason=' ~ region_reason, '--confirm', region] }}
     timeout_seconds: 60
   register: __region_opened
   run_once: true

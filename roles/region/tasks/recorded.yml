@@ -1,5 +1,5 @@
-# The nodes store the quorum membership and each host's region. This rejects an inventory that contradicts them, before any change. Nothing
-# is stored before the first deployment. If a node is down, the other nodes' records are used.
+# The nodes store the quorum membership and each host's region. This rejects an inventory that contradicts them, before
+# any change. Nothing is stored before the first deployment. If a node is down, the other nodes' records are used.
 - name: Read the deployed region membership
   region_recorded:
   register: __region_recorded

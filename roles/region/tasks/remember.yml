@@ -9,5 +9,10 @@
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:
-        undo: [{role: region, tasks_from: reopen, vars: {region_epoch: "{{ region_epoch | int }}", region_reason: "{{ region_reason }}"}}]
+        undo:
+          - role: region
+            tasks_from: reopen
+            vars:
+              region_epoch: "{{ region_epoch | int }}"
+              region_reason: "{{ region_reason }}"
   when: __region_open.stdout != '' and not ansible_check_mode

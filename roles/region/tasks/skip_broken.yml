@@ -1,5 +1,5 @@
-# The first step of a disaster runbook that contacts hosts. A host without Docker or disk space counts as down, so that the operator can exclude it with `-e
-# without=`.
+# The first step of a disaster runbook that contacts hosts. A host without Docker or disk space counts as down, so that
+# the operator can exclude it with `-e without=`.
 - name: Skip the hosts that are down
   ansible.builtin.import_tasks: skip_down.yml
 

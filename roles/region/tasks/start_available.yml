@@ -1,10 +1,14 @@
 # Like start, for an outage: a container that cannot start is a warning, as long as the region can serve without it.
 - name: Remove any network isolation
-  ansible.builtin.import_role: {name: firewall, tasks_from: rejoin}
+  ansible.builtin.import_role:
+    name: firewall
+    tasks_from: rejoin
 
 - name: Start the app instances and the edge, each on its own
   ansible.builtin.shell:
-    cmd: set -o pipefail; docker compose config --services | grep -E '^(app_|edge$|failover$)' | xargs timeout 60 docker start
+    cmd: >-
+      set -o pipefail; docker compose config --services | grep -E '^(app_|edge$|failover$)'
+      | xargs timeout 60 docker start
     chdir: /opt/holdfast
     executable: /bin/bash
   register: __region_started

@@ -1,4 +1,5 @@
-# For a drill of automatic failover. Reads the guard directly: starting the service's command each second would slow the takeover.
+# For a drill of automatic failover. Reads the guard directly: starting the service's command each second would slow the
+# takeover.
 - name: Wait for the agents to promote this region
   ansible.builtin.command: >-
     docker exec {{ __region_local_nodes | first }} redis-cli --raw hget holdfast:guard region

@@ -29,7 +29,9 @@
 # For an unknown user, htpasswd exits without reading the password, so cat drains stdin to prevent a broken pipe.
 - name: Verify the stored password hash
   ansible.builtin.shell:
-    cmd: htpasswd -v -i /etc/docker/registry/htpasswd {{ registry_username | quote }}; known=$?; cat > /dev/null; exit $known
+    cmd: >-
+      htpasswd -v -i /etc/docker/registry/htpasswd {{ registry_username | quote }}; known=$?; cat > /dev/null;
+      exit $known
     stdin: "{{ registry_password }}"
   register: __registry_known
   changed_when: false
@@ -51,7 +53,9 @@
 
 - name: Report why htpasswd failed
   ansible.builtin.fail:
-    msg: "htpasswd could not write the registry's password: {{ __registry_hashed.stderr | default('', true) or __registry_hashed.msg }}"
+    msg: >-
+      htpasswd could not write the registry's password:
+      {{ __registry_hashed.stderr | default('', true) or __registry_hashed.msg }}
   when: __registry_hashed.rc | default(0) != 0
 
 - name: Set the password file's permissions

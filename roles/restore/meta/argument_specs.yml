@@ -10,23 +10,31 @@ argument_specs:
       restore_to: &to
         type: str
         default: newest
-        description: A point in time such as 2026-05-01T10:14:59Z, `newest` for the newest backup, or `nothing` for an empty node that its peers refill.
+        description: >-
+          A point in time such as 2026-05-01T10:14:59Z, `newest` for the newest backup, or `nothing` for an empty node
+          that its peers refill.
       restore_from:
         type: str
         default: host
         choices: [host, repository]
-        description: Whether to use the host's local backups or its repository. A host without local backups uses the repository.
+        description: >-
+          Whether to use the host's local backups or its repository. A host without local backups uses the repository.
       restore_undo:
         type: str
         default: ""
-        description: For undo_find and undo, the run whose saved data is brought back (the suffix of the saved directory's name).
+        description: >-
+          For undo_find and undo, the run whose saved data is brought back (the suffix of the saved directory's name).
       restore_undo_again:
         type: bool
         default: true
-        description: Whether undo_find accepts a node that already has that data, as after an interruption. Such a node is neither stopped nor checked.
+        description: >-
+          Whether undo_find accepts a node that already has that data, as after an interruption.
+          Such a node is neither stopped nor checked.
       restore_run:
         type: str
-        default: "{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('by_hand') }}"
+        default: >-
+          {{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name
+          | default('by_hand') }}
         description: Name of this run. A node's previous data is saved as <node>.before-<restore_run>.
       restore_command:
         type: str
@@ -38,10 +46,22 @@ argument_specs:
         required: true
         description: The nodes of this host.
         options: &node
-          name: {type: str, required: true, description: Name of the node and of its container.}
-          host: {type: str, required: true, description: Inventory name of the host.}
-          address: {type: str, required: true, description: Address at which the other zones reach the node.}
-          port: {type: int, required: true, description: TCP port (TLS) of the node.}
+          name:
+            type: str
+            required: true
+            description: Name of the node and of its container.
+          host:
+            type: str
+            required: true
+            description: Inventory name of the host.
+          address:
+            type: str
+            required: true
+            description: Address at which the other zones reach the node.
+          port:
+            type: int
+            required: true
+            description: TCP port (TLS) of the node.
       restore_peers:
         type: list
         elements: dict

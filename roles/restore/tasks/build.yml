@@ -1,4 +1,5 @@
-# Run small downloads in parallel, because latency dominates their time. For large ones, that would only use more memory.
+# Run small downloads in parallel, because latency dominates their time. For large ones, that would only use more
+# memory.
 - name: Download the backups from the repository
   ansible.builtin.command:
     argv: "{{ ['xargs', '--max-lines=1', '--max-procs=' ~ (3 if __restore_small else 1)] + __restore_restic }}"
@@ -32,7 +33,8 @@
       - "{{ restore_to }}"
       - --into
       - "{{ __restore_staging }}/{{ item.node }}"
-    __restore_store: "{{ '' if item.source == 'host' else __restore_staging ~ '/' ~ item.node ~ '.store' }}{{ item.store }}"
+    __restore_store: >-
+      {{ '' if item.source == 'host' else __restore_staging ~ '/' ~ item.node ~ '.store' }}{{ item.store }}
   loop: "{{ __restore_building }}"
   loop_control:
     label: "{{ item.node }} at {{ item.moment }}"

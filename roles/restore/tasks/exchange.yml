@@ -1,6 +1,6 @@
-# Replaces each node's data directory with __restore_new[node] and starts the node. The swap is two renames, so an interruption loses
-# neither directory. If the new directory is gone, an earlier run already swapped it in. That node may have been repaired since, so it is
-# neither stopped nor checked, only started if necessary.
+# Replaces each node's data directory with __restore_new[node] and starts the node. The swap is two renames, so an
+# interruption loses neither directory. If the new directory is gone, an earlier run already swapped it in. That node
+# may have been repaired since, so it is neither stopped nor checked, only started if necessary.
 - name: Find the nodes that are not swapped yet
   ansible.builtin.stat:
     path: "{{ __restore_new[item] }}"
@@ -52,9 +52,10 @@
   ansible.builtin.assert:
     that: __restore_voting | length == 0
     fail_msg: >-
-      {% for node in __restore_voting %}{{ node.name }} started as {{ node.state or node.error }}{{ '' if loop.last else ', ' }}{% endfor %} instead of
-      recovering and was stopped: it has lost writes and must not vote. Its previous data is saved in {{ restore_data_directory }} as
-      <node>.before-{{ restore_run }}. For a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
+      {% for node in __restore_voting %}{{ node.name }} started as {{ node.state or node.error }}{{ '' if loop.last
+      else ', ' }}{% endfor %} instead of recovering and was stopped: it has lost writes and must not vote.
+      Its previous data is saved in {{ restore_data_directory }} as <node>.before-{{ restore_run }}.
+      For a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
     quiet: true
   vars:
     __restore_voting: "{{ __restore_states.nodes | rejectattr('state', 'in', ['recovering', '']) }}"

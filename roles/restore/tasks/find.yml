@@ -1,5 +1,6 @@
-# Selects the backups to restore and checks the disk space. Changes no node. Sets restore_sources, with one entry per node: node, source
-# (host, repository or nothing), store, snapshot, moment, bytes, region_epoch (0: unknown), needed_bytes, free_bytes and fresh_backup.
+# Selects the backups to restore and checks the disk space. Changes no node. Sets restore_sources, with one entry per
+# node: node, source (host, repository or nothing), store, snapshot, moment, bytes, region_epoch (0: unknown),
+# needed_bytes, free_bytes and fresh_backup.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
@@ -33,8 +34,9 @@
   ansible.builtin.assert:
     that: __restore_needed | int <= restore_sources[0].free_bytes
     fail_msg: >-
-      {{ inventory_hostname }} has {{ restore_sources[0].free_bytes }} bytes free in {{ restore_data_directory }}, but the restore needs {{ __restore_needed }}
-      in addition to the current data. Nothing was changed. Free some space; `holdfast-deploy leftovers -i INVENTORY` lists unused data.
+      {{ inventory_hostname }} has {{ restore_sources[0].free_bytes }} bytes free in {{ restore_data_directory }}, but
+      the restore needs {{ __restore_needed }} in addition to the current data. Nothing was changed. Free some space;
+      `holdfast-deploy leftovers -i INVENTORY` lists unused data.
     quiet: true
   vars:
     __restore_needed: "{{ restore_sources | map(attribute='needed_bytes') | sum }}"

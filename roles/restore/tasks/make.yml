@@ -17,7 +17,8 @@
       loop_control:
         label: "{{ item.0.node }}{{ item.1 }}"
 
-    # Download only the files that are needed: a snapshot holds three days of base files and writes, which can be many times the node's data.
+    # Download only the files that are needed: a snapshot holds three days of base files and writes, which can be many
+    # times the node's data.
     - name: Build the data directories from the files that the target time needs
       ansible.builtin.import_tasks: build.yml
       vars:
@@ -26,7 +27,8 @@
 
     - name: Record the nodes with a damaged file
       ansible.builtin.set_fact:
-        __restore_damaged: "{{ __restore_built.results | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') | list }}"
+        __restore_damaged: >-
+          {{ __restore_built.results | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') | list }}
 
     - name: Build those from the whole snapshot, which may have an older base file
       ansible.builtin.include_tasks: build.yml
@@ -92,8 +94,8 @@
       ansible.builtin.fail:
         msg: >-
           {{ ansible_failed_task.name }}: {{ ansible_failed_result.msg | default('') }}
-          {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stdout', default='') | join(' ') }}
-          {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
-          This run stopped no node and swapped no data, and the staged files were removed. Fix the cause and run again. If an earlier run was interrupted,
-          the nodes are as it left them.
+          {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stdout', default='')
+          | join(' ') }} {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr',
+          default='') | join(' ') }} This run stopped no node and swapped no data, and the staged files were removed.
+          Fix the cause and run again. If an earlier run was interrupted, the nodes are as it left them.
       when: ansible_failed_task is defined  # skip hosts that did not fail: any_errors_fatal runs the rescue on them too

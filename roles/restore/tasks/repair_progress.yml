@@ -1,9 +1,10 @@
-# Includes itself until the repair has ended. Ansible limits the depth of includes, so the wait grows with the log, which gains a line a second.
+# Includes itself until the repair has ended. Ansible limits the depth of includes, so the wait grows with the log,
+# which gains a line a second.
 - name: Wait for the repair's progress
   ansible.builtin.shell:
     cmd: >-
-      for _ in $(seq $((20 + $(wc -l < {{ __restore_log }}) / 2))); do grep -q '^REPAIR_ENDED' {{ __restore_log }} && break; sleep 0.5; done;
-      tail -n 2 {{ __restore_log }}
+      for _ in $(seq $((20 + $(wc -l < {{ __restore_log }}) / 2))); do grep -q '^REPAIR_ENDED' {{ __restore_log }}
+      && break; sleep 0.5; done; tail -n 2 {{ __restore_log }}
   register: __restore_progress
   changed_when: false
 

@@ -1,5 +1,5 @@
-# Swaps back the data that the run restore_undo saved, and saves the current data as <node>.before-<this run>. The nodes then lack all later
-# writes, so they start as `recovering`. Needs undo_find.yml.
+# Swaps back the data that the run restore_undo saved, and saves the current data as <node>.before-<this run>. The nodes
+# then lack all later writes, so they start as `recovering`. Needs undo_find.yml.
 - name: Mark the saved data as recovering
   ansible.builtin.command:
     argv: "{{ ['docker', 'run', '--rm'] + __restore_container + [restore_image, 'backup', 'mark', '--directory',

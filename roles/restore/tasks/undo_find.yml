@@ -1,11 +1,14 @@
-# Preflight for undo.yml: the data that the run restore_undo saved exists, or an interrupted undo has swapped it in. Changes nothing.
+# Preflight for undo.yml: the data that the run restore_undo saved exists, or an interrupted undo has swapped it in.
+# Changes nothing.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
 - name: Check the run name
   ansible.builtin.assert:
     that: restore_undo is match('^[A-Za-z0-9_-]+$')
-    fail_msg: "undo is '{{ restore_undo }}'. Nothing was changed. Give the run's name, as shown by its evidence directory and by playbooks/leftovers.yml."
+    fail_msg: >-
+      undo is '{{ restore_undo }}'. Nothing was changed. Give the run's name, as shown by its evidence directory and by
+      playbooks/leftovers.yml.
     quiet: true
 
 - name: Find the data that the run saved
@@ -26,8 +29,9 @@
   ansible.builtin.assert:
     that: item.0.stat.exists or (restore_undo_again | bool and item.1.stdout == restore_undo)
     fail_msg: >-
-      {{ restore_data_directory }}/{{ item.0.item }}.before-{{ restore_undo }} is missing or empty on {{ inventory_hostname }}. Nothing was changed.
-      playbooks/leftovers.yml lists the saved data of each run. If a region restore left a node out, repeat its -e without=<node>.
+      {{ restore_data_directory }}/{{ item.0.item }}.before-{{ restore_undo }} is missing or empty on
+      {{ inventory_hostname }}. Nothing was changed. playbooks/leftovers.yml lists the saved data of each run.
+      If a region restore left a node out, repeat its -e without=<node>.
     quiet: true
   loop: "{{ __restore_kept.results | zip(__restore_back.results) }}"
   loop_control:

@@ -1,10 +1,13 @@
-# Verifies that the nodes vote, have as many keys as their peers, and that no other container was stopped. Needs find.yml or undo_find.yml
-# in the same play.
+# Verifies that the nodes vote, have as many keys as their peers, and that no other container was stopped. Needs
+# find.yml or undo_find.yml in the same play.
 - name: Wait for the nodes to become members
-  holdfast_command: {argv: [region, status]}
+  holdfast_command:
+    argv: [region, status]
   register: __restore_status
   changed_when: false
-  until: (__restore_status.stdout | from_json).nodes | dict2items | selectattr('key', 'in', restore_nodes) | map(attribute='value.state') | unique == ['member']
+  until: >-
+    (__restore_status.stdout | from_json).nodes | dict2items | selectattr('key', 'in', restore_nodes)
+    | map(attribute='value.state') | unique == ['member']
   retries: 10
   delay: 1
 
@@ -12,15 +15,17 @@
   ansible.builtin.assert:
     that: __restore_epochs | unique | length == 1
     fail_msg: >-
-      The reachable nodes have different membership epochs: {{ __restore_epochs | join(', ') }}. Find the lowest with `holdfast region status` and repair that
-      node.
+      The reachable nodes have different membership epochs: {{ __restore_epochs | join(', ') }}.
+      Find the lowest with `holdfast region status` and repair that node.
     quiet: true
   vars:
     __restore_epochs: >-
-      {{ (__restore_status.stdout | from_json).nodes.values() | selectattr('state', 'defined') | selectattr('state', 'eq', 'member')
+      {{ (__restore_status.stdout | from_json).nodes.values() | selectattr('state', 'defined')
+      | selectattr('state', 'eq', 'member')
          | map(attribute='membership_epoch') | list }}
 
-# Count the peers first, so that new keys cannot make this node seem behind. Retry, because deleted keys may be collected in between.
+# Count the peers first, so that new keys cannot make this node seem behind. Retry, because deleted keys may be
+# collected in between.
 - name: Check that the nodes have as many keys as their peers
   ansible.builtin.shell:
     cmd: |
@@ -62,8 +67,12 @@
 - name: Check that no other container was stopped
   ansible.builtin.assert:
     that: __restore_gone | length == 0
-    fail_msg: "These containers on {{ inventory_hostname }} stopped or restarted during the restore: {{ __restore_gone | join(', ') }}. Check their logs."
+    fail_msg: >-
+      These containers on {{ inventory_hostname }} stopped or restarted during the restore:
+      {{ __restore_gone | join(', ') }}. Check their logs.
     quiet: true
   vars:
     __restore_beside: "/(backup_)?({{ restore_nodes | join('|') }}) "
-    __restore_gone: "{{ __restore_services.stdout_lines | difference(__restore_services_now.stdout_lines) | reject('match', __restore_beside) | list }}"
+    __restore_gone: >-
+      {{ __restore_services.stdout_lines | difference(__restore_services_now.stdout_lines)
+      | reject('match', __restore_beside) | list }}

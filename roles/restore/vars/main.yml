@@ -6,7 +6,8 @@ __restore_time_pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z
 __restore_outdated: "{{ restore_backups | restore_outdated(restore_to) }}"
 __restore_started: !unsafe '{{.Name}} {{.State.StartedAt}}'
 
-# Docker options for `holdfast backup`: no network or capabilities, the nodes' user, and a lower CPU weight than the service.
+# Docker options for `holdfast backup`: no network or capabilities, the nodes' user, and a lower CPU weight than the
+# service.
 __restore_container:
   - --pull=never
   - --network=none

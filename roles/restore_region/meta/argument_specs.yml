@@ -17,7 +17,9 @@ argument_specs:
       restore_region_accept_unseen:
         type: str
         default: "{{ accept_unseen | default('') }}"
-        description: The name of the region being restored, to confirm that nobody will promote the unreachable standby (-e accept_unseen=).
+        description: >-
+          The name of the region being restored, to confirm that nobody will promote the unreachable standby (-e
+          accept_unseen=).
       restore_region_without:
         type: list
         elements: str
@@ -25,7 +27,9 @@ argument_specs:
         description: Permanently lost nodes to leave out (-e without=). They must be emptied before they return.
       restore_region_run:
         type: str
-        default: "{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('by_hand') }}"
+        default: >-
+          {{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name
+          | default('by_hand') }}
         description: Name of this run.
       restore_region_reason:
         type: str

@@ -1,4 +1,5 @@
-# Abandons a restore that has swapped no data, so that the region serves as before. Safe to repeat. Needs region_epoch for the fence.
+# Abandons a restore that has swapped no data, so that the region serves as before. Safe to repeat. Needs region_epoch
+# for the fence.
 - name: Read the fence state
   ansible.builtin.import_tasks: ask.yml
 
@@ -8,11 +9,16 @@
     __restore_region_still_fenced: "{{ __restore_region_seen | restore_region_fenced(restore_region_plan.fence) }}"
     __restore_region_lifted: "{{ __restore_region_seen | restore_region_lifted(restore_region_plan.fence) }}"
   vars:
-    __restore_region_seen: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_status') | map(attribute='stdout') | map('from_json') | list }}"
+    __restore_region_seen: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_status') | map(attribute='stdout')
+      | map('from_json') | list }}
 
-# The fence may have reached only one node. Lifting it needs a majority, and the missed nodes would stay at a lower epoch.
+# The fence may have reached only one node. Lifting it needs a majority, and the missed nodes would stay at a lower
+# epoch.
 - name: Complete the fence so that it can be lifted everywhere
-  ansible.builtin.include_role: {name: region, tasks_from: fence}
+  ansible.builtin.include_role:
+    name: region
+    tasks_from: fence
   when: not ansible_check_mode and __restore_region_still_fenced | length > 0 and __restore_region_lifted | length == 0
 
 - name: Lift the fence

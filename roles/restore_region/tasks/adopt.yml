@@ -1,7 +1,9 @@
-# Reactivates the region: at the new epoch once all nodes are restored and running, or unchanged if the restore is abandoned. One host acts
-# for the region. Safe to repeat. Needs open.yml of role evidence in the same run.
+# Reactivates the region: at the new epoch once all nodes are restored and running, or unchanged if the restore is
+# abandoned. One host acts for the region. Safe to repeat. Needs open.yml of role evidence in the same run.
 - name: Renew the lock after loading the data
-  ansible.builtin.import_role: {name: evidence, tasks_from: renew}
+  ansible.builtin.import_role:
+    name: evidence
+    tasks_from: renew
 
 - name: Lift the fence of the abandoned run
   ansible.builtin.include_tasks: abandon.yml

@@ -1,4 +1,5 @@
-# Extracts keys from the staged data to <restore_region_extracts>/<host>-<node>.jsonl on the control machine. The files hold user data.
+# Extracts keys from the staged data to <restore_region_extracts>/<host>-<node>.jsonl on the control machine. The files
+# hold user data.
 - name: Extract keys from the staged data
   block:
     - name: Start a temporary Redis on the staged data
@@ -8,8 +9,9 @@
       ansible.builtin.assert:
         that: __restore_region_loaded.shortage == ''
         fail_msg: >-
-          On {{ inventory_hostname }}, {{ __restore_region_loaded.shortage }}. Free or add memory there, and run the same command again. If the other
-          hosts have enough, add -e without={{ (restore_region_without + restore_region_private_nodes) | join(',') }}.
+          On {{ inventory_hostname }}, {{ __restore_region_loaded.shortage }}.
+          Free or add memory there, and run the same command again. If the other hosts have enough, add
+          -e without={{ (restore_region_without + restore_region_private_nodes) | join(',') }}.
         quiet: true
 
     - name: Read the keys
@@ -18,7 +20,8 @@
         argv: "{{ ['backup', 'extract', '--socket=' ~ __restore_region_staging ~ '/' ~ item ~ '.sock',
           '--face=' ~ restore_region_face, '--max-keys=' ~ restore_region_max_keys | int] + __restore_region_which }}"
       vars:
-        __restore_region_which: "{{ ['--key=' ~ restore_region_key] if restore_region_key else ['--prefix=' ~ restore_region_prefix] }}"
+        __restore_region_which: >-
+          {{ ['--key=' ~ restore_region_key] if restore_region_key else ['--prefix=' ~ restore_region_prefix] }}
       loop: "{{ restore_region_private_nodes }}"
       register: __restore_region_extracted
       changed_when: false
@@ -28,7 +31,9 @@
     - name: Check that the keys were read
       ansible.builtin.assert:
         that: item.rc == 0
-        fail_msg: "{{ item.item }}: {{ (item.stdout_lines | default(['{}'], true) | last | from_json).why | default(item.stderr) }}. No key was changed."
+        fail_msg: >-
+          {{ item.item }}: {{ (item.stdout_lines | default(['{}'], true) | last | from_json).why
+          | default(item.stderr) }}. No key was changed.
         quiet: true
       loop: "{{ __restore_region_extracted.results }}"
       loop_control:

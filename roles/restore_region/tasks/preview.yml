@@ -1,6 +1,7 @@
-# Describes what the restore would change on each node. Needs the staged data and running nodes. Sets restore_region_preview_lines (counts
-# only) and restore_region_example_lines, which contains users' keys and must go only to the terminal.
-# A host without memory for a second Redis is left out with a warning, because the restore itself needs none.
+# Describes what the restore would change on each node. Needs the staged data and running nodes. Sets
+# restore_region_preview_lines (counts only) and restore_region_example_lines, which contains users' keys and must go
+# only to the terminal. A host without memory for a second Redis is left out with a warning, because the restore itself
+# needs none.
 - name: Preview the restore
   block:
     - name: Start a temporary Redis on the staged data
@@ -18,7 +19,8 @@
     - name: Parse the comparison
       ansible.builtin.set_fact:
         __restore_region_comparison: >-
-          {{ [{'host': inventory_hostname, 'shortage': __restore_region_loaded.shortage}] if __restore_region_loaded.shortage
+          {{ [{'host': inventory_hostname, 'shortage': __restore_region_loaded.shortage}]
+          if __restore_region_loaded.shortage
              else __restore_region_last_lines | map('from_json') | list }}
       vars:
         __restore_region_last_lines: >-
@@ -29,7 +31,8 @@
         restore_region_preview_lines: "{{ __restore_region_comparisons | restore_region_preview }}"
         restore_region_example_lines: "{{ __restore_region_comparisons | restore_region_examples }}"
       vars:
-        __restore_region_comparisons: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_comparison') | flatten }}"
+        __restore_region_comparisons: >-
+          {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_comparison') | flatten }}
   rescue:
     - name: Clean up and fail
       ansible.builtin.include_tasks: leave.yml

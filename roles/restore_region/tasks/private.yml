@@ -1,5 +1,6 @@
 # Starts a temporary Redis, without a network, on each staged data directory. Stop it with private_stop.yml.
-# If the host cannot spare the memory, __restore_region_loaded.shortage says so, and the caller decides whether to go on.
+# If the host cannot spare the memory, __restore_region_loaded.shortage says so, and the caller decides whether to go
+# on.
 - name: Remove leftovers of an interrupted run
   ansible.builtin.import_tasks: private_stop.yml
 

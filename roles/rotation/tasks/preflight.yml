@@ -2,14 +2,16 @@
   ansible.builtin.assert:
     that: rotation_stage in ['accept', 'use', 'drop']
     fail_msg: >-
-      stage is '{{ rotation_stage }}'. Use -e stage=accept (accept old and new values), -e stage=use (also switch to the new values) or, once every client has
-      its new token, -e stage=drop (reject the old values).
+      stage is '{{ rotation_stage }}'. Use -e stage=accept (accept old and new values), -e stage=use (also switch to the
+      new values) or, once every client has its new token, -e stage=drop (reject the old values).
     quiet: true
 
 - name: Validate the list of secrets
   ansible.builtin.assert:
     that: rotation_kinds | difference(['redis', 'secret_key', 'tokens', 'registry']) | length == 0
-    fail_msg: only is '{{ rotation_kinds | join(',') }}'. Use a comma-separated list of redis, secret_key, tokens and registry, or omit it for all.
+    fail_msg: >-
+      only is '{{ rotation_kinds | join(',') }}'. Use a comma-separated list of redis, secret_key, tokens and registry,
+      or omit it for all.
     quiet: true
 
 - name: Assert that the store exists
@@ -24,15 +26,17 @@
     port: "{{ item | urlsplit('port') }}"
     timeout: 10
     msg: >-
-      The control machine cannot reach {{ item }}, which it needs to run client checks and test the old tokens. Nothing was changed. Allow it through
-      (zone_openings and any upstream firewall), or use a machine that can reach the edges; a jump host only carries SSH.
+      The control machine cannot reach {{ item }}, which it needs to run client checks and test the old tokens.
+      Nothing was changed. Allow it through (zone_openings and any upstream firewall), or use a machine that can reach
+      the edges; a jump host only carries SSH.
   loop: "{{ rotation_urls }}"
   delegate_to: localhost
   become: false
 
 - name: Read the rotation's state
   ansible.builtin.import_tasks: store.yml
-  vars: {__rotation_state: read}
+  vars:
+    __rotation_state: read
 
 - name: Check the order of the stages
   ansible.builtin.assert:

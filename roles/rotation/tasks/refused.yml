@@ -1,4 +1,5 @@
-# Verifies that each old secret is rejected. Also tries the new one, because a service that rejects everything would prove nothing.
+# Verifies that each old secret is rejected. Also tries the new one, because a service that rejects everything would
+# prove nothing.
 - name: Try the old and the new passwords on the nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0 }} redis-cli
@@ -16,8 +17,9 @@
 - name: Report a node that accepts the old password or rejects the new one
   ansible.builtin.fail:
     msg: >-
-      {{ __rotation_wrong[0].item[0] }} should answer WRONGPASS to the old password of user {{ __rotation_wrong[0].item[1].name }} and OK to the new one.
-      It replied: {{ (__rotation_wrong[0].stdout ~ ' ' ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
+      {{ __rotation_wrong[0].item[0] }} should answer WRONGPASS to the old password of user
+      {{ __rotation_wrong[0].item[1].name }} and OK to the new one. It replied: {{ (__rotation_wrong[0].stdout ~ ' '
+      ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
   vars:
     __rotation_wrong: "{{ __rotation_passwords.results
       | rejectattr('stdout', 'match', '(?s)WRONGPASS .*\nOK\\s*$') | list }}"
@@ -26,9 +28,11 @@
 - name: Verify that the edges reject the old tokens and accept the new ones
   ansible.builtin.uri:
     url: "{{ item.0 }}/read/rotation"
-    headers: {Authorization: "Bearer {{ item.1.value }}"}
+    headers:
+      Authorization: "Bearer {{ item.1.value }}"
     ca_path: "{{ rotation_ca_file }}"
-    status_code: "{{ [401] if item.1.old else [200, 403, 404, 503] }}"  # 403: the token is valid, but limited to other keys
+    # 403: the token is valid, but limited to other keys
+    status_code: "{{ [401] if item.1.old else [200, 403, 404, 503] }}"
     use_proxy: false
   loop: "{{ rotation_urls | product(__rotation_tokens) }}"
   loop_control:

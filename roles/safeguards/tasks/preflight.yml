@@ -8,7 +8,8 @@
   ansible.builtin.set_fact:
     safeguards_is_deployed: "{{ __safeguards_found.deployed.exists }}"
     __safeguards_epoch: >-
-      {{ 0 if lookup('ansible.builtin.env', 'HOLDFAST_RUN') else __safeguards_all_hosts | map(attribute='epoch') | max }}
+      {{ 0 if lookup('ansible.builtin.env', 'HOLDFAST_RUN')
+      else __safeguards_all_hosts | map(attribute='epoch') | max }}
 
 - name: Check that clients and peers keep what they rely on
   review_change:

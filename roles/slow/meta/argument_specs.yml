@@ -13,7 +13,8 @@ argument_specs:
       slow_client:
         type: dict
         default: {}
-        description: Output of `holdfast probe report FILE --json` for a probe that ran at the same time; empty for none.
+        description: >-
+          Output of `holdfast probe report FILE --json` for a probe that ran at the same time; empty for none.
       slow_wait_seconds:
         type: int
         default: 60

@@ -1,4 +1,5 @@
-# Sets slow_plan: the host, and its nodes and app instances to stop or start. Fails if nothing could take over. Changes nothing.
+# Sets slow_plan: the host, and its nodes and app instances to stop or start. Fails if nothing could take over. Changes
+# nothing.
 - name: Read whether the part can be stopped or started
   ansible.builtin.command:
     argv: "{{ __slow_program + (['--out', slow_out] if slow_out else ['--back', slow_back]) }}"

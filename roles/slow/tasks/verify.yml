@@ -12,6 +12,7 @@
   ansible.builtin.assert:
     that: __slow_now.rc == 0 and __slow_wrong | length == 0
     fail_msg: >-
-      {{ __slow_wrong | join(', ') or 'holdfast slow failed: ' ~ __slow_now.stderr }}. {{ slow_out or slow_back }} should be
-      {{ 'stopped' if slow_out else 'ready, with its node voting' }}. Run `sudo holdfast health` on {{ inventory_hostname }} for the cause and the next step.
+      {{ __slow_wrong | join(', ') or 'holdfast slow failed: ' ~ __slow_now.stderr }}.
+      {{ slow_out or slow_back }} should be {{ 'stopped' if slow_out else 'ready, with its node voting' }}.
+      Run `sudo holdfast health` on {{ inventory_hostname }} for the cause and the next step.
     quiet: true

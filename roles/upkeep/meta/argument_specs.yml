@@ -54,11 +54,15 @@ argument_specs:
         type: str
         default: "{{ reboot | default('') | string | lower }}"
         choices: ["", "true", "false"]
-        description: Always (true) or never (false) reboot, from the operator's -e reboot=... Empty reboots only the hosts that need it.
+        description: >-
+          Always (true) or never (false) reboot, from the operator's -e reboot=...
+          Empty reboots only the hosts that need it.
       upkeep_restart_command:
         type: str
         default: ""
-        description: Command on the control machine that reboots a host; the host's name is appended. Empty for hosts that can reboot themselves.
+        description: >-
+          Command on the control machine that reboots a host; the host's name is appended.
+          Empty for hosts that can reboot themselves.
       upkeep_boot_seconds:
         type: int
         default: 900
@@ -84,7 +88,9 @@ argument_specs:
         type: list
         elements: list
         default: []
-        description: The planned outages, one after the other. Each lists what is down together, as `HOST`, `HOST/edge` or `HOST/witness`.
+        description: >-
+          The planned outages, one after the other. Each lists what is down together, as `HOST`, `HOST/edge` or
+          `HOST/witness`.
       upkeep_name_servers:
         type: list
         elements: dict

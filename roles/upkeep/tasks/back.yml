@@ -1,4 +1,5 @@
-# Waits until the host is back in service: its nodes vote (or replicate, in a standby region) and its edge serves from its own zone.
+# Waits until the host is back in service: its nodes vote (or replicate, in a standby region) and its edge serves from
+# its own zone.
 - name: Wait for the host's nodes to vote or replicate
   ansible.builtin.command: holdfast region status
   register: __upkeep_status
@@ -13,9 +14,9 @@
   ansible.builtin.assert:
     that: __upkeep_status.rc == 0 and __upkeep_nodes_wrong | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} is not back in service:
-      {{ __upkeep_nodes_wrong | join(', ') or __upkeep_status.stderr_lines | last | default('holdfast region status failed') }}.
-      The other hosts are still serving. Run `sudo holdfast health` on {{ inventory_hostname }}, fix the cause, and rerun this command.
+      {{ inventory_hostname }} is not back in service: {{ __upkeep_nodes_wrong | join(', ')
+      or __upkeep_status.stderr_lines | last | default('holdfast region status failed') }}. The other hosts are still
+      serving. Run `sudo holdfast health` on {{ inventory_hostname }}, fix the cause, and rerun this command.
     quiet: true
 
 # No certificate check: the host queries its own edge by address, which a custom certificate may not cover.

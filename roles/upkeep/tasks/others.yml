@@ -14,7 +14,9 @@
       The region would have no quorum without {{ upkeep_nodes | join(', ') }}, so nothing was changed.
       {{ (__upkeep_others_result | selectattr('why', 'defined') | last | default({})).why
          | default(__upkeep_others.stderr | default('') | trim, true) | default('', true) }}
-      Start the other nodes or wait for their repair to finish. `sudo holdfast health` on {{ inventory_hostname }} names them and the next step.
+      Start the other nodes or wait for their repair to finish. `sudo holdfast health` on {{ inventory_hostname }} names
+      them and the next step.
     quiet: true
   vars:
-    __upkeep_others_result: "{{ __upkeep_others.stdout_lines | default([]) | select('match', '{') | map('from_json') | list }}"
+    __upkeep_others_result: >-
+      {{ __upkeep_others.stdout_lines | default([]) | select('match', '{') | map('from_json') | list }}

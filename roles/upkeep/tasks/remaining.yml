@@ -1,5 +1,5 @@
-# Fails unless the deployment can serve during each of upkeep_outages. Sets upkeep_missing, for the plan. Changes nothing.
-# The play must include the zones of both regions. It may be serial.
+# Fails unless the deployment can serve during each of upkeep_outages. Sets upkeep_missing, for the plan. Changes
+# nothing. The play must include the zones of both regions. It may be serial.
 - name: Probe the deployment
   ansible.builtin.import_tasks: probe.yml
 

@@ -31,6 +31,6 @@
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }} did not come back within {{ upkeep_boot_seconds }} s of its reboot:
-          {{ ansible_failed_result.msg | default('its services did not start') }}.
-          The other hosts are still serving and will not be touched. Check its console, and rerun this command once SSH works. If the host is lost, use
-          runbooks/replace_host.yml -e host={{ inventory_hostname }}.
+          {{ ansible_failed_result.msg | default('its services did not start') }}. The other hosts are
+          still serving and will not be touched. Check its console, and rerun this command once SSH works.
+          If the host is lost, use runbooks/replace_host.yml -e host={{ inventory_hostname }}.

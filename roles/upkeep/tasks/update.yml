@@ -3,8 +3,8 @@
   ansible.builtin.assert:
     that: not upkeep_host_state.control or upkeep_reboot == 'false'
     fail_msg: >-
-      {{ inventory_hostname }} is the control machine, and rebooting it would end this run. Nothing was changed there. Run this from another machine, or add -e
-      reboot=false and reboot it manually.
+      {{ inventory_hostname }} is the control machine, and rebooting it would end this run. Nothing was changed there.
+      Run this from another machine, or add -e reboot=false and reboot it manually.
     quiet: true
 
 - name: Install Debian's updates

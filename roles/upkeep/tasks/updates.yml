@@ -1,4 +1,5 @@
-# Sets __upkeep_todo: pending `packages`, the reasons to `restart`, and whether an interrupted run has `begun` here. Installs nothing.
+# Sets __upkeep_todo: pending `packages`, the reasons to `restart`, and whether an interrupted run has `begun` here.
+# Installs nothing.
 - name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
@@ -22,6 +23,7 @@
 - name: Record the pending work
   ansible.builtin.set_fact:
     __upkeep_todo:
-      packages: "{{ __upkeep_upgrade.stdout_lines | select('match', 'Inst ') | map('split') | map(attribute=1) | list }}"
+      packages: >-
+        {{ __upkeep_upgrade.stdout_lines | select('match', 'Inst ') | map('split') | map(attribute=1) | list }}
       restart: "{{ upkeep_host_state.restart }}"
       begun: "{{ upkeep_host_state.work == 'update' }}"

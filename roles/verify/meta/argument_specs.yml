@@ -91,7 +91,9 @@ argument_specs:
       verify_recovery:
         type: dict
         default: {}
-        description: On the operations host, the view `checklist` of the lookup recovery_kit. Empty to skip the items about off-site backups.
+        description: >-
+          On the operations host, the view `checklist` of the lookup recovery_kit.
+          Empty to skip the items about off-site backups.
       verify_more_items:
         type: list
         elements: dict
@@ -118,11 +120,13 @@ argument_specs:
       verify_accepted:
         type: dict
         default: {}
-        description: Waived items, as title (or ID) and reason. They are still checked and shown, but do not fail the checklist.
+        description: >-
+          Waived items, as title (or ID) and reason. They are still checked and shown, but do not fail the checklist.
       verify_strict:
         type: bool
         default: true
-        description: Whether an item that is not set up or not due yet fails the checklist. Otherwise it is shown as WARN.
+        description: >-
+          Whether an item that is not set up or not due yet fails the checklist. Otherwise it is shown as WARN.
       verify_pending:
         type: list
         elements: str

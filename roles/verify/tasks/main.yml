@@ -42,7 +42,9 @@
   register: __verify_backups
 
 - name: Read the digests of the stored inventory
-  ansible.builtin.command: timeout 60 /usr/local/lib/holdfast/holdfast-restic /etc/holdfast/backup_inventory/restic --no-lock snapshots --json --latest=1
+  ansible.builtin.command: >-
+    timeout 60 /usr/local/lib/holdfast/holdfast-restic /etc/holdfast/backup_inventory/restic --no-lock snapshots --json
+    --latest=1
   register: __verify_inventories
   changed_when: false
   failed_when: false  # a repository that cannot be read fails its item, with the reason as evidence
@@ -51,8 +53,25 @@
 
 - name: Check the images for pending security updates
   ansible.builtin.command:
-    argv: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
-           --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
+    argv:
+      - docker
+      - run
+      - --rm
+      - --interactive
+      - --user=65534
+      - --read-only
+      - --tmpfs=/tmp
+      - --cap-drop=ALL
+      - --network
+      - host
+      - --cpus=1
+      - --memory=1g
+      - --pids-limit=128
+      - --security-opt=no-new-privileges
+      - --entrypoint
+      - sh
+      - "{{ item.value }}"
+      - -s
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/../images/files/inspect.sh') }}"
   loop: "{{ verify_images | dict2items }}"
   loop_control:

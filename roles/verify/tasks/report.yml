@@ -11,7 +11,9 @@
 
 - name: Record the verdicts
   ansible.builtin.set_fact:
-    __verify_verdicts: "{{ __verify_reports | verdicts(verify_accepted, __verify_inventory, strict=verify_strict | bool, pending=verify_pending) }}"
+    __verify_verdicts: >-
+      {{ __verify_reports | verdicts(verify_accepted, __verify_inventory, strict=verify_strict | bool,
+      pending=verify_pending) }}
   vars:
     __verify_reports: "{{ verify_hosts | map('extract', hostvars) | map('host_look') | list }}"
     __verify_inventory:
@@ -24,7 +26,9 @@
     __verify_zones:
       section: High availability
       item: Nodes are in three zones or more
-      passed: "{{ verify_node_zones | unique | length >= 3 and verify_node_zones | unique | length == verify_node_zones | length }}"
+      passed: >-
+        {{ verify_node_zones | unique | length >= 3
+        and verify_node_zones | unique | length == verify_node_zones | length }}
       evidence: "{{ verify_node_zones | length }} nodes in the zones {{ verify_node_zones | join(', ') }}"
 
 - name: Create the report directory
@@ -49,7 +53,7 @@
   ansible.builtin.assert:
     that: __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | length == 0
     fail_msg: >-
-      {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | length }} of {{ __verify_verdicts | length }} items failed:
-      {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | map(attribute='title') | join('; ') }}. See the table above, or
-      {{ verify_report_file }} for the full evidence.
+      {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | length }} of {{ __verify_verdicts | length }} items
+      failed: {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | map(attribute='title') | join('; ') }}.
+      See the table above, or {{ verify_report_file }} for the full evidence.
     quiet: true

@@ -19,15 +19,21 @@
   ansible.builtin.assert:
     that: __versions_missing | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }} and cannot pull it:
-      {{ __versions_missing | map(attribute='stderr') | first | default('') | truncate(300) }}. If the registry is down, start it. If the registry has lost the
-      image too, choose another version from {{ versions_file }}, or build one with playbooks/images.yml.
+      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }} and
+      cannot pull it: {{ __versions_missing | map(attribute='stderr') | first | default('') | truncate(300) }}.
+      If the registry is down, start it. If the registry has lost the image too, choose another version from
+      {{ versions_file }}, or build one with playbooks/images.yml.
     quiet: true
   vars:
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
 
 - name: Tag the current and target images
-  ansible.builtin.import_role: {name: docker_engine, tasks_from: keep_images, rolespec_validate: false}
+  ansible.builtin.import_role:
+    name: docker_engine
+    tasks_from: keep_images
+    rolespec_validate: false
 
 - name: Check the pulled image
-  ansible.builtin.include_role: {name: app, tasks_from: compatible}
+  ansible.builtin.include_role:
+    name: app
+    tasks_from: compatible

@@ -1,6 +1,8 @@
 # Sets __versions_here: the version that this host runs, and the one that the inventory defines. Changes nothing.
 - name: Read the host's configured version
-  ansible.builtin.include_role: {name: app, tasks_from: version}
+  ansible.builtin.include_role:
+    name: app
+    tasks_from: version
 
 - name: List the running images
   ansible.builtin.command:

@@ -3,9 +3,12 @@
   ansible.builtin.copy:
     content: "{{ __versions_text }}"
     dest: "{{ versions_file }}"
-    mode: "{{ omit if versions_file is file else '0644' }}"  # keep the existing mode, which in a Git clone depends on the umask
+    # keep the existing mode, which in a Git clone depends on the umask
+    mode: "{{ omit if versions_file is file else '0644' }}"
   vars:
-    __versions_now: "{{ versions_known | versions_recorded(__versions_noted | default(versions_running), now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ')) }}"
+    __versions_now: >-
+      {{ versions_known | versions_recorded(__versions_noted | default(versions_running),
+      now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ')) }}
   delegate_to: localhost
   become: false
   run_once: true

@@ -8,7 +8,8 @@
   loop:
     - {path: "{{ witness_data_directory | dirname }}", owner: root, mode: a+x}
     - {path: "{{ witness_data_directory }}", owner: "10002", mode: "0700"}
-    # The witness's files are under /etc/holdfast/redis, so that its renewed certificates are loaded in the same way as a node's.
+    # The witness's files are under /etc/holdfast/redis, so that its renewed certificates are loaded in the same way as
+    # a node's.
     - {path: /etc/holdfast/redis/witness, owner: root, mode: "0755"}
     - {path: /etc/holdfast/redis/witness/tls, owner: root, mode: "0755"}
     - {path: /etc/holdfast/redis/witness/secrets, owner: "10002", mode: "0500"}

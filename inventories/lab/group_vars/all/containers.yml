@@ -1,8 +1,10 @@
-# Every difference between the lab and an inventory from `holdfast-deploy init`. A setting that only the lab has can hide a fault.
+# Every difference between the lab and an inventory from `holdfast-deploy init`. A setting that only the lab has can
+# hide a fault.
 
 # Containers share this machine's clock.
 baseline_keeps_time: false
-# Containers share this machine's kernel, so set only namespaced parameters and vm.overcommit_memory, which Redis needs. bin/lab down restores the latter.
+# Containers share this machine's kernel, so set only namespaced parameters and vm.overcommit_memory, which Redis needs.
+# bin/lab down restores the latter.
 baseline_sysctl:
   vm.overcommit_memory: 1
   net.core.somaxconn: 4096

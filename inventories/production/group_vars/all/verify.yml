@@ -1,2 +1,3 @@
-# Checks of playbooks/verify.yml that you waive, each with a reason. They still run and are reported, but do not fail the playbook.
+# Checks of playbooks/verify.yml that you waive, each with a reason. They still run and are reported, but do not fail
+# the playbook.
 verify_accepted: {}
