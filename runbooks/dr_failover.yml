@@ -213,7 +213,8 @@
         evidence_name: "{{ to }}"
         evidence_plan: >-
           {{ ['Fence ' ~ region_other ~ ', then promote ' ~ to ~ ' at region epoch ' ~ plan.epoch] + plan.loss
-             + ['If ' ~ region_other ~ ' still serves clients without replicating, the loss grows until it is fenced'] + plan.behind }}
+             + ['If ' ~ region_other ~ ' still serves clients without replicating, the loss grows until it is fenced']
+             + plan.behind }}
 
 # No any_errors_fatal: if one host cannot be fenced, the others must still be.
 - name: "4 Prepare: fence the old region"

@@ -171,7 +171,8 @@ acme_key_passphrase: "{{ pki_ca_passphrase }}"
 # order succeeds.
 acme_trusted_cas: |
   {{ lookup('ansible.builtin.file', pki_ca_file, errors='ignore') | default('', true) }}
-  {{ lookup('ansible.builtin.pipe', ansible_playbook_python | quote ~ ' -m certifi -c') | regex_replace('(?m)^#.*', '') }}
+  {{ lookup('ansible.builtin.pipe', ansible_playbook_python | quote ~ ' -m certifi -c')
+     | regex_replace('(?m)^#.*', '') }}
   {{ lookup('given_pem', extra_ca_certificates) if extra_ca_certificates else '' }}
 
 # Optional: automatic failover, with a witness on the operations host. See docs/automatic-failover.md.
@@ -252,7 +253,7 @@ monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_host
 # and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
   {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts, source=inventory_hostname,
-            operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
+     operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
 monitoring_name_servers: >-
   {{ lookup('topology', 'addresses', names=groups.name_servers | default([]), source=inventory_hostname) }}
 
@@ -286,8 +287,8 @@ monitoring_password: "{{ vault_monitoring_password if exporters_monitors else ''
 # The Prometheus login for `holdfast health` on the hosts. Its password is a hash, so it does not reveal
 # monitoring_password.
 monitoring_readers: >-
-  {{ {'addresses': lookup('derived', 'prometheus_urls'),
-      'username': 'hosts', 'password': ('hosts read ' ~ monitoring_password) | hash('sha256')} if monitors_there else {} }}
+  {{ {'addresses': lookup('derived', 'prometheus_urls'), 'username': 'hosts',
+     'password': ('hosts read ' ~ monitoring_password) | hash('sha256')} if monitors_there else {} }}
 monitoring_ca_file: "{{ pki_ca_file }}"
 monitoring_silenced: "{{ monitoring_hosts | map(attribute='region') | select | unique + ['none'] }}"
 monitoring_silence_reason: "{{ reason | default('planned work') }}"

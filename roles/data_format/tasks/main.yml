@@ -8,8 +8,8 @@
 - name: Determine the deployment's data format
   ansible.builtin.set_fact:
     data_format_detected: >-
-      {{ ansible_play_hosts | map('extract', hostvars, 'data_format_host_state')
-         | data_format_of(data_format_hosts | difference(ansible_play_hosts) | length == 0, data_format_recorded | int) }}
+      {{ ansible_play_hosts | map('extract', hostvars, 'data_format_host_state') | data_format_of(data_format_hosts
+         | difference(ansible_play_hosts) | length == 0, data_format_recorded | int) }}
   run_once: true
 
 - name: Give it to the hosts that lack it

@@ -8,7 +8,8 @@
       set -euo pipefail
       rm -f {{ __drill_out | quote }}
       {{ (__drill_run + __drill_client_options + __drill_deferral) | map('quote') | join(' ') }} > /dev/null
-      {{ (__drill_python + ['probe', 'report', __drill_out, '--json']) | map('quote') | join(' ') }} | {{ __drill_all_accepted | map('quote') | join(' ') }}
+      {{ (__drill_python + ['probe', 'report', __drill_out, '--json']) | map('quote')
+         | join(' ') }} | {{ __drill_all_accepted | map('quote') | join(' ') }}
     executable: /bin/bash
   vars:
     __drill_out: "{{ drill_directory }}/verify.jsonl"

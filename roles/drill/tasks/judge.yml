@@ -4,8 +4,10 @@
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_judged_file | quote }}
-      {{ (__drill_python + ['probe', 'run'] + __drill_targets + __drill_client_arguments + __drill_judged_options) | map('quote') | join(' ') }} >&2 || exit 2
-      {{ (__drill_python + ['probe', 'judge', __drill_judged_file, '--json'] + __drill_judged_against) | map('quote') | join(' ') }}
+      {{ (__drill_python + ['probe', 'run'] + __drill_targets + __drill_client_arguments + __drill_judged_options)
+         | map('quote') | join(' ') }} >&2 || exit 2
+      {{ (__drill_python + ['probe', 'judge', __drill_judged_file, '--json'] + __drill_judged_against) | map('quote')
+         | join(' ') }}
     executable: /bin/bash
   vars:
     __drill_judged_file: "{{ drill_directory }}/{{ 'judged' if drill_changed else 'before' }}.jsonl"

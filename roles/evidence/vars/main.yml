@@ -29,8 +29,8 @@ __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
 # Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale
 # checkout must not stop them.
 __evidence_deploys: >-
-  {{ evidence_current_run.runbook | default('')
-     in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}
+  {{ evidence_current_run.runbook | default('') in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back',
+     'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}
 __evidence_deploys_tokens: >-
   {{ evidence_current_run.runbook | default('') == 'recover'
   or (__evidence_deploys and evidence_current_run.runbook | default('') != 'rotate_certificates') }}

@@ -27,7 +27,8 @@
 - name: Write the image's SBOM
   ansible.builtin.copy:
     content: |
-      {{ __images_held.stdout_lines | cyclonedx(images_checked.name, __images_identity.images[0].Id) | to_nice_json(indent=1) }}
+      {{ __images_held.stdout_lines | cyclonedx(images_checked.name, __images_identity.images[0].Id)
+         | to_nice_json(indent=1) }}
     dest: "{{ images_sbom_directory }}/{{ images_checked.name }}.cdx.json"
     mode: "0644"
   delegate_to: localhost

@@ -16,7 +16,8 @@
   ansible.builtin.debug:
     msg: >-
       {{ 'monitoring_receivers is empty: alerts appear on the monitors, but nobody is notified. '
-      if not monitoring_receivers else '' }}{{
-         'monitoring_heartbeat_url is empty: a failure of all monitors would go unnoticed.' if monitoring_heartbeat_url == '' else '' }}
+         if not monitoring_receivers
+         else '' }}{{ 'monitoring_heartbeat_url is empty: a failure of all monitors would go unnoticed.'
+         if monitoring_heartbeat_url == '' else '' }}
   when: not monitoring_receivers or monitoring_heartbeat_url == ''
   run_once: true

@@ -14,7 +14,8 @@
     stdin: |
       # Ignore the exit code: a node that requires a client certificate closes the connection,
       # which races with s_client.
-      look() { openssl s_client -connect {{ item.address }}:{{ item.port }} -servername {{ inventory_hostname }} < /dev/null 2> /dev/null || true; }
+      look() { openssl s_client -connect {{ item.address }}:{{ item.port }} -servername {{
+         inventory_hostname }} < /dev/null 2> /dev/null || true; }
       shown=$(look | openssl x509)
       signed='{{ __pki_installed.results[__pki_index].content | b64decode | trim }}'
       test "$(openssl x509 -noout -fingerprint -sha256 <<< "$shown")" \

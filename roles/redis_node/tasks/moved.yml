@@ -4,9 +4,11 @@
   ansible.builtin.shell:
     cmd: |
       set -eu
-      state=$(docker exec {{ item.name | quote }} timeout 3 redis-cli -e --raw -h {{ item.address | quote }} -p {{ item.port }} \
+      state=$(docker exec {{ item.name | quote }} timeout 3 redis-cli -e --raw -h {{ item.address
+         | quote }} -p {{ item.port }} \
         hget holdfast:guard state) || exit 0
-      test "$state" != member || docker exec {{ item.name | quote }} redis-cli -e replicaof {{ item.address | quote }} {{ item.port }}
+      test "$state" != member || docker exec {{ item.name | quote }} redis-cli -e replicaof {{ item.address
+         | quote }} {{ item.port }}
   loop: "{{ __redis_node_moved }}"
   loop_control:
     label: "{{ item.name }}"

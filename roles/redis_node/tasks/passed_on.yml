@@ -5,7 +5,8 @@
       set -eu
       last=$(docker exec {{ item.0.name | quote }} redis-cli --raw hget holdfast:ap seq)
       # The record holds the incarnation, sequence number and catch-up time. Skip an unreachable peer.
-      record=$(docker exec {{ item.0.name | quote }} timeout 3 redis-cli -e -h {{ item.1.address | quote }} -p {{ item.1.port }} \
+      record=$(docker exec {{ item.0.name | quote }} timeout 3 redis-cli -e -h {{ item.1.address
+         | quote }} -p {{ item.1.port }} \
         --raw hget holdfast:peers {{ item.0.name | quote }}) || exit 0
       set -- $record
       echo "{{ item.1.name }} has ${2:-none} of ${last:-0} writes"

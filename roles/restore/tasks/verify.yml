@@ -32,7 +32,8 @@
       set -euo pipefail
       count() {
         local cursor=0 total=0 page
-        while page=$(docker exec {{ item | quote }} redis-cli "$@" -e --raw scan "$cursor" match '[ca]p:*' count 10000); do
+        while page=$(docker exec {{ item
+           | quote }} redis-cli "$@" -e --raw scan "$cursor" match '[ca]p:*' count 10000); do
           read -r cursor <<< "$page"
           total=$((total + $(grep -c '^[ca]p:' <<< "$page" || true)))
           if [ "$cursor" = 0 ]; then echo "$total"; return; fi
@@ -40,7 +41,8 @@
         return 1
       }
       most=0 report=
-      set -- {{ restore_peers | map(attribute='name') | zip(restore_peers | map(attribute='address'), restore_peers | map(attribute='port'))
+      set -- {{ restore_peers | map(attribute='name')
+         | zip(restore_peers | map(attribute='address'), restore_peers | map(attribute='port'))
                 | flatten | map('quote') | join(' ') }}
       while [ $# -gt 0 ]; do
         keys=$(count -h "$2" -p "$3") || keys=0

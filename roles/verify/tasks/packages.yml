@@ -2,7 +2,8 @@
 - name: List the Python packages of each running app image
   ansible.builtin.shell: |
     set -e -o pipefail
-    docker ps --no-trunc --filter name=^app_ --filter status=running --format '{% raw %}{{.Image}} {{.Names}}{% endraw %}' |
+    docker ps --no-trunc --filter name=^app_ --filter status=running --format '{% raw %}{{.Image}} {{.Names}}{% endraw
+       %}' |
       sort --unique --key=1,1 | while read -r _ name; do
         docker exec "$name" find /opt/holdfast/lib -name '*.dist-info'
       done

@@ -40,7 +40,8 @@
 - name: Write the JSON report
   ansible.builtin.copy:
     content: |
-      {{ {'time': now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ'), 'hosts': verify_hosts, 'items': __verify_verdicts} | to_nice_json }}
+      {{ {'time': now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ'), 'hosts': verify_hosts, 'items': __verify_verdicts}
+         | to_nice_json }}
     dest: "{{ verify_report_file }}"
     mode: "0644"
   changed_when: false

@@ -8,8 +8,9 @@ __verify_client_item:
   passed: "{{ __verify_client_silent | length == 0 }}"
   evidence: >-
     {{ 'ports ' ~ __verify_client_ports | join(', ') if not __verify_client_silent
-       else 'cannot reach ' ~ verify_public_address ~ ', port ' ~ __verify_client_silent | join(', ') ~ ': runbooks cannot test the service as a client. '
-            ~ 'Allow the control machine through, or run them from a machine with access; a jump host only carries SSH' }}
+       else 'cannot reach ' ~ verify_public_address ~ ', port '
+       ~ __verify_client_silent | join(', ') ~ ': runbooks cannot test the service as a client. '
+       ~ 'Allow the control machine through, or run them from a machine with access; a jump host only carries SSH' }}
 __verify_client_silent: "{{ __verify_client.results | rejectattr('state', 'defined') | map(attribute='item') }}"
 # Without monitors, fail the items that role monitoring would check.
 __verify_unwatched: >-
