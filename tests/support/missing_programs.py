@@ -43,7 +43,7 @@ INDIRECT: dict[str, tuple[str | Path, ...]] = {
 def require(*programs: str | Path) -> None:
     """Skip or fail the test unless all programs exist. Each is a name on PATH, or a path."""
     for program in programs:
-        if not (os.path.exists(program) if isinstance(program, Path) else shutil.which(program)):
+        if not (os.access(program, os.R_OK) if isinstance(program, Path) else shutil.which(program)):
             unavailable(f"{Path(program).name} is not installed")
 
 

@@ -159,7 +159,7 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
     search = f"{found.parent}:{files}/usr/lib/{name}"  # the second is for the program's private libraries
     # Pass --argv0, because Redis decides from its program name whether to run as the server or as a file checker.
     program.write_text(f'#!/bin/sh\nexec {loader} --library-path {search} --argv0 {program} {files}/{path} "$@"\n')
-    program.chmod(0o755)
+    program.chmod(0o700)  # as private as the files that it runs, so that other users skip its tests
 
 
 def _name_server(report: Report) -> None:
