@@ -62,8 +62,9 @@
         verify_strict: "{{ verify_any.verify_strict | default(true) }}"
         verify_has_standby: "{{ verify_any.regions | length > 1 }}"
         verify_monitor: "{{ hostvars[verify_monitors | first] }}"
-        verify_pending: >-
+        verify_unconfigured: >-
           {{ verify_monitor.monitoring_receivers | default([])
-             | unconfigured_items(verify_monitor.monitoring_heartbeat_url | default('')) if verify_monitors else [] }}
+             | unconfigured_items(verify_monitor.monitoring_heartbeat_url | default('')) }}
+        verify_pending: "{{ verify_unconfigured if verify_monitors else [] }}"
         verify_report_file: "{{ verify_any.verify_report_file }}"
         verify_runbooks_directory: "{{ (playbook_dir ~ '/../runbooks') | realpath }}"
