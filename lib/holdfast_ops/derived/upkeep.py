@@ -1,5 +1,6 @@
 """What maintenance must update or preserve on a host."""
 
+from ..rollout.versions import is_rolled_back
 from .variables import Variables, enabled
 
 ROLLBACK_TARGETS = 3
@@ -33,5 +34,5 @@ def upkeep_only_here(host: Variables) -> list[str]:
 def leftovers_images(host: Variables) -> list[str]:
     """The current images, and those of the latest versions that were not rolled back."""
     current = [image for name, image in host["images_locked"].items() if name != "sources"]
-    targets = [version for version in host["versions_known"] if "left" not in version][:ROLLBACK_TARGETS]
+    targets = [version for version in host["versions_known"] if not is_rolled_back(version)][:ROLLBACK_TARGETS]
     return current + [image for version in targets for image in version["images"].values()]

@@ -7,6 +7,8 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.template import AnsibleUndefined
 
+from ..rollout.versions import Version
+
 #: INI files and -e give strings. Convert them with `enabled` and Jinja's `do_int`.
 Switch = bool | str
 Number = int | str
@@ -100,7 +102,7 @@ class Variables(TypedDict, total=False):
     kept_directory: str
     pki_ca_file: str
     state_in_inventory: bool
-    versions_known: list[Mapping[str, Any]]
+    versions_known: list[Version]
 
     # Preflight's summary
     shape_copy_problems: list[str]

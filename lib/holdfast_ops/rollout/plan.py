@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from .versions import Version
+from .versions import Version, is_rolled_back
 
 
 def rollout_batches(replicas: int, others: Sequence[str]) -> list[list[str]]:
@@ -20,7 +20,7 @@ def rollout_summary(
     if not any(outdated.values()):
         return [f"Nothing to do: every host runs {target['version']}."]
     old, new = source.get("settings", {}).get("all", {}), target["settings"]["all"]
-    rollbacks = [entry["left"] for entry in history if entry.get("left") and entry["version"] == target["version"]]
+    rollbacks = [entry["left"] for entry in history if is_rolled_back(entry) and entry["version"] == target["version"]]
     return [
         f"From {source['version']} to {target['version']}",
         *(f"{host} gets {' and '.join(images)}" for host, images in outdated.items() if images),

@@ -119,13 +119,13 @@ def same(one: Version, other: Version) -> bool:
     return bool((one["images"], one["settings"]) == (other["images"], other["settings"]))
 
 
-def _is_rolled_back(version: Version) -> bool:
+def is_rolled_back(version: Version) -> bool:
     return version.get("left") is not None
 
 
 def versions_current(known: Sequence[Version]) -> Version:
     """The current version according to the history, or {}."""
-    return next((one for one in known if one.get("since") is not None and not _is_rolled_back(one)), Version())
+    return next((one for one in known if one.get("since") is not None and not is_rolled_back(one)), Version())
 
 
 def versions_chosen(
@@ -139,7 +139,7 @@ def versions_chosen(
     running, current = versions_running(hosts, known, locked), versions_current(known)
     if wanted == "previous":
         left = next(
-            (one for one in known if _is_rolled_back(one) and any(_has(here, one) for here in hosts.values())), None
+            (one for one in known if is_rolled_back(one) and any(_has(here, one) for here in hosts.values())), None
         )
         if left and current:
             return {"from": left, "to": current}
@@ -191,7 +191,7 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
     if not current or settings == settings_of(current, host):
         return {}
     for one in known:
-        if _is_rolled_back(one) and settings == settings_of(one, host):
+        if is_rolled_back(one) and settings == settings_of(one, host):
             given = with_defaults(settings)
             runs = {
                 name: value
