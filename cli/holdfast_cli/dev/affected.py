@@ -36,7 +36,7 @@ AREAS = {
         "roles/firewall"
     ): "zone_loss",
     (f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py"): (
-        "upgrade upgrade_pip upgrade_armed switch restore_region"
+        "upgrade upgrade_pip upgrade_armed upgrade_latest switch restore_region"
     ),
     f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",
     (
@@ -66,7 +66,7 @@ AREAS = {
     ): "versions upgrade_pip",
     (
         f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness"
-    ): "upgrade_armed",
+    ): "upgrade_latest",
     "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
     (
@@ -82,7 +82,7 @@ AREAS = {
     f"{APP}/repair/membership.py {LIB}/region/membership.py": "change_zones replace_host",
     f"roles/redis_node {LIB}/redis_nodes.py {APP}/nodes": "failover switchover auto_drills change_zones",
     "roles/edge/tasks roles/app/tasks roles/firewall": "failover",
-    f"{APP}/cp {APP}/ap {APP}/server": "client zone_loss upgrade_armed",
+    f"{APP}/cp {APP}/ap {APP}/server": "client zone_loss upgrade_latest",
     f"{APP}/probe/canary.py roles/drill/tasks/judge.yml roles/images": "versions",
     "app/benchmarks docs/settings.md": "service",
     f"{LIB}/receivers.py": "monitoring",

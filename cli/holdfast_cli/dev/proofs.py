@@ -86,8 +86,12 @@ GROUPS = {
     "upgrade_pip": on_own_hosts(
         "from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"
     ),
-    "upgrade_armed": on_own_hosts(
-        "from 76714929, with automatic failover armed, and a rollback", "one_file/test_upgrade_armed", "-x"
+    "upgrade_armed": Group(
+        "from 76714929, with automatic failover armed, and a rollback",
+        [["env", "UPGRADE_FROM=76714929", *pytest("-s", "-x", "molecule/tests/one_file/test_upgrade_armed.py")]],
+    ),
+    "upgrade_latest": on_own_hosts(
+        "the same from the last release, with its defaults and a locked state", "one_file/test_upgrade_armed", "-x"
     ),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-x"]),

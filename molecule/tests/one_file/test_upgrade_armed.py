@@ -1,23 +1,29 @@
-"""Upgrades release 76714929 under load, with data format 2, SFTP backups and automatic failover armed, and rolls back
-to it.
+"""Upgrades a release under load, with data format 2, SFTP backups and automatic failover armed, and rolls back to it.
+
+UPGRADE_FROM names the release, and defaults to the last one.
 
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
 
 import importlib.util
 import json
+import os
 import pickle
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import yaml
 from holdfast_ops.lab.inventory import address_prefix
 
 from tests.support import ROOT
+from tests.support.conda_forge import installed
 from tests.support.lab.access import PORTS
 from tests.support.lab.backed_up import back_up, take_restore_point
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
@@ -26,11 +32,16 @@ from tests.support.lab.measured import measured
 from tests.support.lab.own_servers import SERVERS, SITE, make_hosts
 from tests.support.lab.regions import region_status
 from tests.support.lab.stored import Stored
-from tests.support.releases import export
+from tests.support.programs import succeeded
+from tests.support.releases import LAST_RELEASE, export
 from tests.support.repositories.servers import Sshd
+from tests.support.tfstate_project import Project, Tunnel, proxy
+from tests.support.tfstate_steps import failed
 from tests.support.waiting import last_answer, wait_on_lab
 
-RELEASE = "76714929"
+RELEASE = os.environ.get("UPGRADE_FROM", LAST_RELEASE)
+#: 0.2.0 has no state backend, and its default rate limit is too low for the load.
+FROM_0_2 = RELEASE == "76714929"
 PLACE = Path(tempfile.gettempdir(), "holdfast-upgrade-proof")
 BINARY, TTL_SECONDS = bytes(range(256)), 86400
 
@@ -104,6 +115,33 @@ def assert_no_failover(user: Operator) -> None:
     user.wait_until_armed()
 
 
+@contextmanager
+def locked_state(project: Project):
+    """Keep an apply running during the block. Afterwards it must still hold its lock, and be able to save its state."""
+    project.init()
+    succeeded(project.apply(1))
+    state = project.request("GET").json()
+    with project.paused_apply(2) as finish:
+        holder = failed(project.apply(3), r"ID=[0-9a-f-]{36}")[0]
+        yield
+        assert project.request("GET").json()["lineage"] == state["lineage"]
+        failed(project.apply(3), holder)
+        succeeded(finish())
+    project.assert_no_changes(2)
+
+
+@pytest.fixture
+def running_apply(user, tmp_path, tmp_path_factory):
+    if FROM_0_2:
+        yield nullcontext()
+        return
+    tofu = installed("tofu", tmp_path_factory.mktemp("programs"))
+    site = SimpleNamespace(token=user.token("write"), ca_file=user.ca_file)
+    edge = (user.hosts["lab-a1"]["address"], PORTS["cp"])
+    with proxy(Tunnel, connect=lambda: socket.create_connection(edge, 3)) as tunnel:
+        yield locked_state(Project(tofu, tmp_path, site, tunnel))
+
+
 @pytest.fixture(scope="module")
 def sftp():
     server = recall("server")
@@ -139,6 +177,10 @@ def test_01_set_up_empty_servers_and_the_inventory():
     user.init_two_regions(f"--host=lab-ops1,{user.hosts['lab-ops1']['address']}")
     user.set_variables("backup", backup_repository=server.url, backup_access=server.authorize(user.home))
     user.set_variables("witness", witness_wanted=True)
+    if FROM_0_2:
+        user.adapt_old_defaults()
+    else:
+        user.set_variables("tfstate", app_tfstate=True)
 
 
 def test_02_the_release_is_deployed(user):
@@ -171,10 +213,10 @@ def test_04_the_old_kit_opens_the_old_inventory_backup(user, tmp_path):
         assert (tmp_path / name).read_bytes() == (PLACE / "mine" / name).read_bytes()
 
 
-def test_05_the_upgrade_fails_no_request(user, tmp_path):
+def test_05_the_upgrade_fails_no_request(user, running_apply, tmp_path):
     user.install()  # a resumed run needs the latest commit
     user.wait_until_armed()
-    with measured(user, tmp_path):
+    with running_apply, measured(user, tmp_path):
         user.run_cli(*SITE)
 
 
@@ -216,8 +258,8 @@ def test_08_an_old_backup_restores_and_backups_continue(user):
     back_up(user, SERVERS)
 
 
-def test_09_the_rollback_fails_no_request(user, tmp_path):
-    with measured(user, tmp_path):
+def test_09_the_rollback_fails_no_request(user, running_apply, tmp_path):
+    with running_apply, measured(user, tmp_path):
         user.run_cli("run", "roll_back", "-i", "mine", "-e", f"{REASON} to={recall('version')['version']}")
 
 

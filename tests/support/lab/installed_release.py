@@ -15,6 +15,7 @@ class Installed(Deployer):
     def deploys_the_release(self) -> None:
         self.install("78c018f")
         self.init_two_regions()
+        self.adapt_old_defaults()
         self.run_cli(*SITE)
 
     def init_two_regions(self, *options: str) -> None:
@@ -23,8 +24,11 @@ class Installed(Deployer):
         self.run_cli(
             "init", "mine", *given, *options, "--domain=holdfast.test", "--clients=any", "--backups=operations"
         )
-        self.set_container_variables(app_rate_limits="unlimited")
-        self.set_variables("small", app_replicas=1)
+        self.set_container_variables()
+
+    def adapt_old_defaults(self) -> None:
+        """Before 0.3.0, the default rate limit is too low for the load. One instance per mode saves CPU."""
+        self.set_variables("small", app_replicas=1, app_rate_limits="unlimited")
 
     def downgrades(self) -> None:
         self.install("78c018f")
