@@ -19,7 +19,7 @@ from app.tests.simulation.operator_of_nodes import Operator
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])
 #: The event counted when a run ends in a state that needs manual repair: a node stopped voting during a membership
-#: change, so neither the old nor the new members have a majority (docs/limits.md).
+#: change, so neither the old nor the new members have a majority (docs/internals.md).
 LAST_RESORT = "left to repair --all --confirm"
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {

@@ -186,7 +186,8 @@ argument_specs:
       app_failover_detection_seconds:
         type: int
         default: 6
-        description: How long the active region must be silent before the standby takes over, 4 to 3600.
+        description: >-
+          How long the active region must be silent, or without a lease, before the standby takes over, 4 to 3600.
       app_failover_rpo_seconds:
         type: int
         default: 300
