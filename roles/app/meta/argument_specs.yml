@@ -1,7 +1,7 @@
 argument_specs:
   main: &main
     short_description: Run a zone's CP and AP app instances and its replicator
-    options:
+    options: &options
       app_image:
         type: str
         required: true
@@ -247,8 +247,8 @@ argument_specs:
   verify: *main
   leases: *main
   tokens:
-    <<: *main
     short_description: Internal. Apply only the tokens to the deployed containers
+    options: *options
   tokens_preflight:
-    <<: *main
     short_description: Internal. Validate the tokens
+    options: *options

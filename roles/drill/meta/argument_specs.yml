@@ -1,7 +1,7 @@
 argument_specs:
   main: &main
     short_description: Run a drill's probe and inject its fault
-    options:
+    options: &options
       drill_directory:
         type: path
         required: true
@@ -197,8 +197,8 @@ argument_specs:
   zone_measure: *main
   zone_up: *main
   standby:
-    <<: *main
     short_description: Internal. Refuse a region drill unless the standby could take over
+    options: *options
   remove_keys:
-    <<: *main
     short_description: Internal. Delete the keys that probes have written
+    options: *options
