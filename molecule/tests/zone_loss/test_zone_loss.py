@@ -9,6 +9,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
+from tests.support.lab.verified import wait_until_verified
 from tests.support.waiting import last_answer
 
 OUTAGE_SECONDS = 6
@@ -31,6 +32,7 @@ def repaired(lab):
 @pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.long) for number in (1, 2))])
 def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaired):
     wait_until_ready(lab)
+    wait_until_verified(lab)  # the previous case has just restarted a node
     lost = lab.serving[number]
     zone = lab.hosts[lost]["zone"]
     clients = [Client(lab, edge, mode) for edge in lab.edges if edge["zone"] != zone for mode in ("cp", "ap")]
