@@ -18,6 +18,7 @@ from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.regions import EVIDENCE, region_status, runbook
 from tests.support.lab.rotations import killed
 from tests.support.lab.scripts import script_command
+from tests.support.lab.verified import wait_until_verified
 from tests.support.lab.watched import no_new_alerts
 from tests.support.waiting import wait_on_lab
 
@@ -289,6 +290,7 @@ def test_restore_is_refused_if_the_other_nodes_have_no_quorum(lab, host):
 def test_region_is_healthy_after_all_restores(lab, backed_up):
     """Every node votes in the same membership epoch, and every zone serves both modes."""
     wait_until_ready(lab)
+    wait_until_verified(lab)  # the epochs differ while the node that the previous test restarted is verified
     nodes = region_status(lab, "lab-b1")["nodes"]
     assert {node["state"] for node in nodes.values()} == {"member"} and len(
         {node["membership_epoch"] for node in nodes.values()}
