@@ -33,11 +33,13 @@
             tasks_from: compare
             rolespec_validate: false
 
-        - name: Compare the service's settings
-          ansible.builtin.include_role:
-            name: safeguards
-            tasks_from: preflight
-            rolespec_validate: false
+    # Keep this out of the block. Its condition would apply to each of the role's tasks, and one sets the variable.
+    - name: Compare the service's settings
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: preflight
+        rolespec_validate: false
+      when: safeguards_is_deployed is undefined
 
 - name: Create the private CA
   hosts: zones:operations
