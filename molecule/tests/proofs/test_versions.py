@@ -12,6 +12,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.lab.clients import wait_until_ready
+from tests.support.lab.machine_speed import time_limit
 from tests.support.lab.measured import measured
 from tests.support.lab.regions import runbook, start_hosts
 from tests.support.lab.rotations import load
@@ -94,7 +95,7 @@ def test_deploy_and_rollback_fail_no_request(lab, versions, tmp_path):
         assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
         print(f"roll_back.yml, without a registry: {took:.0f} s")
         assert versions.run() == before
-    assert took < 120
+    assert took < time_limit(120)
     assert "changed=0" in runbook("deploy", "--check")[0].stdout
 
 

@@ -2,26 +2,13 @@
 
 import re
 import subprocess
-import sys
 import time
 
 import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, play
-from tests.support.lab.scripts import SCRIPTS
-
-
-def yardstick() -> float:
-    """Measure this machine's speed by timing a fixed workload on two cores.
-
-    The README's reference machine takes 2.3 s when idle.
-    """
-    work = [sys.executable, SCRIPTS / "yardstick.py"]
-    started = time.monotonic()
-    for process in [subprocess.Popen(work) for _ in range(2)]:
-        process.wait()
-    return time.monotonic() - started
+from tests.support.lab.machine_speed import yardstick
 
 
 @pytest.mark.long

@@ -9,6 +9,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
+from tests.support.lab.machine_speed import time_limit
 from tests.support.lab.verified import wait_until_verified
 from tests.support.waiting import last_answer
 
@@ -99,4 +100,4 @@ def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
     assert lab.client("read").get(f"{edge['cp']}/read/{key}", timeout=5).json()["value"] == value
     seconds = time.monotonic() - started
     print(f"bin/lab with one host to recreate: {seconds:.0f} s")
-    assert seconds < 240
+    assert seconds < time_limit(240)
