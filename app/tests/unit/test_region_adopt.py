@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
+from holdfast.nodes.guard import FENCED, LEFT, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from holdfast.region.adoption import RestoreTarget, adopt_plan
 from holdfast.region.compare import ActiveRegion, Entry, classify
@@ -88,6 +88,12 @@ def test_adoption_requires_an_epoch_above_every_guard() -> None:
         assert set(plan(own, "c", epoch=wanted, peers=peers).mark) == {"a", "b"}
     replicas = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
     assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "replicas must not block the adoption"
+
+
+@pytest.mark.parametrize("state", [FENCED, LEFT])
+def test_an_adoption_does_not_resume_at_an_epoch_at_which_a_node_was_fenced_or_removed(state: str) -> None:
+    with pytest.raises(RegionRefused, match="use 4 or higher"):
+        plan(ALL | {"c": adopted("c", state)})
 
 
 def test_unrestored_members_at_the_target_epoch_do_not_count_as_adopted() -> None:

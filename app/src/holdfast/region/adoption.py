@@ -119,11 +119,6 @@ def adopt_plan(
     check_horizon(own, beats)  # a node that was awaiting repair has data older than its backup
     check_horizon(own, {n: moments.parse(own[n].restored_to) * 1000 for n in included if own[n].restored_to})
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
-    wrong = [n for n in ours if n not in marked and n not in promoted]
-    if wrong:
-        raise RegionRefused(
-            f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
-        )
     if not confirmed and (mark or marked):
         # Marking a node *recovering* erases the epoch at which it last served. If all nodes are marked, an earlier run
         # has already passed this check with that epoch, so use the new one.
