@@ -116,3 +116,35 @@ def test_a_killed_scratch_node_is_blamed_on_memory_and_not_on_the_backup(tmp_pat
     with pytest.raises(Refused) as refusal, ScratchNode(tmp_path):
         pass
     assert "memory" in refusal.value.fix
+
+
+def test_a_missing_redis_server_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(Refused, match="install redis-server"):
+        ScratchNode(tmp_path)
+
+
+def test_a_scratch_node_that_loads_too_slowly_is_stopped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("holdfast.backup.scratch_node.START_SEC", -1)
+    node = ScratchNode(tmp_path)
+    with pytest.raises(Refused, match="did not load"), node:
+        pass
+    assert node._process.poll() is not None
+    assert not node._private.exists()
+
+
+def test_a_scratch_node_that_ends_during_a_command_is_reported(tmp_path: Path) -> None:
+    with ScratchNode(tmp_path) as node, pytest.raises(Refused, match="dmesg"):
+        node.ask((("SHUTDOWN", "NOSAVE"),))
+
+
+def test_a_node_with_its_aof_turned_off_is_not_backed_up(backups: Backups) -> None:
+    """Its files are still there, but lack the latest writes."""
+    client = backups.node.client()
+    client.config_set("appendonly", "no")
+    try:
+        assert backups.collect().refused("append-only file")
+    finally:
+        client.config_set("appendonly", "yes")
+        wait_for("the AOF is rewritten", lambda: not client.info("persistence")["aof_rewrite_in_progress"])
+    assert not list(backups.store.glob("sets/*"))

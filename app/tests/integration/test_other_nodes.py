@@ -94,6 +94,14 @@ def test_adding_two_nodes_to_the_list_is_refused_and_changes_no_guard(cluster: C
     assert (code, "adds db_g4 and omits db_g3" in output) == (5, True), output
 
 
+@pytest.mark.parametrize("action", ["confirm --epoch=1", "unfence --epoch=1", "open"])
+def test_a_region_cannot_be_activated_with_a_shortened_list(shared: Cluster, action: str) -> None:
+    before = guards(shared)
+    code, output = refused(shared, THREE[:1], "region", *action.split(), "--confirm=lab")
+    assert (code, "omits db_g2, db_g3" in output) == (6, True), output
+    assert guards(shared) == before
+
+
 def test_a_wrong_list_that_escapes_the_startup_check_still_cannot_serve(five: Cluster) -> None:
     write_all(five.run("serve"), "old")
     five.nodes["db_g1"].client().flushall()  # reachable, but without a guard to compare

@@ -6,14 +6,16 @@ import errno
 import os
 import shutil
 import time
+from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
 import pytest
 
+from holdfast.backup import aof_files
 from holdfast.backup import sets as backup_sets
 from holdfast.backup.aof_links import AofLinks, Watch
-from holdfast.backup.errors import Refused
+from holdfast.backup.errors import Damaged, Refused
 
 from app.tests.unit.fake_node import START, FakeNode, command, run
 
@@ -284,3 +286,94 @@ def test_the_watcher_detects_a_directory_recreated_with_the_same_inode(node: Fak
     with pytest.raises(Refused, match="cannot be watched") as refusal:
         watch.wait(0)
     assert "bring the node's data directory back" in refusal.value.fix
+
+
+def test_a_manifest_that_lists_a_missing_file_is_not_backed_up(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr("holdfast.backup.aof_links.TRIES", 2)
+    node.incr.unlink()
+    with pytest.raises(Refused, match="missing file"):
+        node.collect()
+    assert not backup_sets.paths(node.store)
+
+
+def test_an_aof_that_is_truncated_during_a_backup_is_read_again(node: FakeNode):
+    node.write("kept")
+    size, scan = node.incr.stat().st_size, aof_files.scan
+    node.write("truncated")
+
+    def scan_then_truncate(*arguments):
+        result = scan(*arguments)
+        os.truncate(node.incr, size)
+        return result
+
+    with mock.patch.object(aof_files, "scan", scan_then_truncate):
+        node.collect()
+    assert node.keys_at(None) == {"kept"}
+
+
+# Failed restores
+
+
+@pytest.fixture
+def backup_set(node: FakeNode) -> Path:
+    """The file of the node's only backup set."""
+    node.write("a")
+    node.clock += 10
+    node.collect()
+    return backup_sets.paths(node.store)[0]
+
+
+def failed_restore(node: FakeNode, cause: str) -> int:
+    """Assert that a restore fails with ``cause`` and leaves no file behind. Return its exit code."""
+    code, events = run("restore", "--store", node.store, "--to", "newest", "--into", node.data.with_name("restored"))
+    assert cause in events[-1]["why"]
+    assert set(node.data.parent.iterdir()) == {node.data, node.store}
+    return code
+
+
+def test_a_restore_that_fills_the_disk_removes_what_it_wrote(node: FakeNode, backup_set: Path):
+    with mock.patch("os.fsync", side_effect=OSError(errno.ENOSPC, "No space left on device")):
+        assert failed_restore(node, "No space") == 4
+
+
+def test_a_missing_data_file_is_reported_as_damage(node: FakeNode, backup_set: Path):
+    piece = node.store / "files" / backup_sets.read(backup_set).pieces[0].path
+    piece.unlink()
+    assert failed_restore(node, str(piece)) == 5
+
+
+def test_an_unreadable_set_is_reported_as_damage(node: FakeNode, backup_set: Path):
+    backup_set.unlink()
+    backup_set.mkdir()
+    assert failed_restore(node, str(backup_set)) == 5
+
+
+def test_a_set_in_a_newer_format_is_neither_skipped_nor_pruned(node: FakeNode, backup_set: Path):
+    newer = replace(backup_sets.read(backup_set), moment=node.clock + 1)
+    with mock.patch.object(backup_sets, "FORMAT", 99):
+        backup_sets.write(node.store, f"{backup_set.stem}-newer", newer)
+    files = set(node.store.rglob("*"))
+    assert failed_restore(node, "format 99") == 4
+    assert run("prune", "--store", node.store, "--keep-hours", 1)[0] == 4
+    assert set(node.store.rglob("*")) == files
+
+
+def test_a_store_with_the_sets_of_two_nodes_is_not_restored(node: FakeNode, backup_set: Path):
+    backup_sets.write(node.store, f"{backup_set.stem}-other", replace(backup_sets.read(backup_set), node="other"))
+    assert failed_restore(node, "n, other") == 4
+
+
+def test_a_set_that_disappears_during_planning_is_reported_as_damage(node: FakeNode, backup_set: Path):
+    [piece] = backup_sets.read(backup_set, brief=True).pieces
+    backup_set.unlink()
+    with pytest.raises(Damaged, match=piece.path):
+        backup_sets.all_marks(node.store)(piece)
+
+
+def test_a_base_without_a_creation_time_supports_no_point_in_time_restore(node: FakeNode):
+    (node.directory / "x.1.base.rdb").write_bytes(b"REDIS0010")
+    node._list(["file x.1.base.rdb seq 1 type b", f"file {node.incr.name} seq 1 type i"])
+    node.clock += 10
+    node.collect()
+    with pytest.raises(Refused, match="point-in-time"):
+        node.keys_at(int(node.clock))

@@ -105,3 +105,20 @@ def test_a_brief_load_of_backup_sets_keeps_only_the_last_aof_timestamp(node: Fak
     damaged: list = []
     brief = backup_sets.load(node.store, damaged.append, brief=True)
     assert backup_plan.spans(brief) == backup_plan.spans(node.sets())
+
+
+def test_a_second_watcher_is_refused(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr("signal.signal", lambda *_: None)
+    node.link_files()
+    with (node.store / "held/watch.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        code, [event] = run("watch", "--data", node.data, "--store", node.store)
+    assert code == 4
+    assert "watcher" in event["cure"]
+
+
+@pytest.mark.parametrize("hours", ["0", "-1", "nan"])
+def test_prune_requires_a_positive_retention(node: FakeNode, hours: str):
+    with pytest.raises(SystemExit) as ended:
+        run("prune", "--store", node.store, f"--keep-hours={hours}")
+    assert ended.value.code == 2

@@ -36,6 +36,13 @@ def test_a_census_from_before_an_in_place_restore_is_not_used_after_it():
         backup_verify.pick([before], NEW, START + 7290)
 
 
+def test_an_outdated_census_is_not_used():
+    sets, limit = [backup_with_census(OLD, START)], START + backup_verify.CENSUS_MAX_AGE_SEC
+    assert backup_verify.pick(sets, OLD, limit).ended == START
+    with pytest.raises(Refused, match="too old"):
+        backup_verify.pick(sets, OLD, limit + 1)
+
+
 class Restored:
     """A fake ScratchNode that holds one key."""
 

@@ -333,6 +333,8 @@ BROKEN: dict[str, Any] = {
     "not an object": "[]",
     "deep": "[" * 200_000,
     "format": record(format=2),
+    "no runbook": record(runbook=""),
+    "targets as a list": record(targets=[900]),
     "no verdict": record(verdict=None),
     "no start": record(started=None),
     "start without a zone": record(started="2026-03-01T10:00:00"),

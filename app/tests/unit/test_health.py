@@ -421,3 +421,15 @@ def test_reports_are_combined_with_the_standard_library_alone() -> None:
         text=True,
     )
     assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize(
+    ("reports", "named"),
+    [([], "--combine-hosts"), ({"hosts": {"h1": Report("west serves", ()).as_json()}}, "page.html")],
+)
+def test_malformed_host_reports_or_an_unwritable_page_are_usage_errors(
+    reports: object, named: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("sys.stdin", io.StringIO(json.dumps(reports)))
+    assert main(["health", "--combine-hosts", "--page", str(tmp_path / "missing/page.html")]) == 2
+    assert named in capsys.readouterr().err

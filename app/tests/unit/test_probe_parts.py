@@ -158,7 +158,14 @@ def test_http_responses_are_parsed_in_any_chunk_size(step: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "data", [b"SSH-2.0\r\n\r\n", b"HTTP/1.1 x\r\n\r\n", b"y" * 70000, b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n"]
+    "data",
+    [
+        b"SSH-2.0\r\n\r\n",
+        b"HTTP/1.1 x\r\n\r\n",
+        b"y" * 70000,
+        b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n",
+        b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n",
+    ],
 )
 def test_malformed_http_responses_are_rejected(data: bytes) -> None:
     with pytest.raises(BadResponse):
@@ -229,6 +236,15 @@ def test_targets_are_parsed_from_options_and_files(tmp_path: Path) -> None:
         (["run", "--out", "x.jsonl", "--target", "a=https://h", "--ca-file", "missing"], "--ca-file"),
         (["run", "--out", "no/such/x.jsonl", "--target", "a=http://h"], "--out"),
         (["run", "--out", "exists", "--target", "a=http://h"], "exists"),
+        (["run", "--out", "x.jsonl", "--targets", "missing"], "--targets"),
+        (["run", "--out", "x.jsonl", "--target", "a=http://127.0.0.1:1", "--token-file", "exists"], "--token-file"),
+        (["run", "--out", "x.jsonl", "--target", "a=http://127.0.0.1:1", "--defer-removal"], "--remove-keys"),
+        (["run", "--out", "x.jsonl", "--target", "a/ap=http://127.0.0.1:1", "--lock-and-counter"], "CP target"),
+        (["run", "--out", "x.jsonl", "--target", "a=http://127.0.0.1:1", "--lost-zone", "a"], "--lost-zone"),
+        (["run", "--out=x.jsonl", "--target=a=http://127.0.0.1:1", "--fallback=cp=http://127.0.0.1:1"], "--keep-alive"),
+        (["canary", "missing", "--changed", "a"], "missing"),
+        (["canary", "exists", "--changed", "a"], "run"),
+        (["verify", "exists", "--rounds", "0"], "--rounds"),
         (["verify", "missing"], "missing"),
         (["verify", "exists"], "run"),
         (["report", "missing"], "missing"),

@@ -1,4 +1,4 @@
-"""How often the puller reads the local node, and how stale its stored position gets.
+"""How often the puller reads the local node, how stale its stored position gets, and when it refuses an origin.
 
 Uses fake nodes and a fake clock.
 """
@@ -99,3 +99,49 @@ def test_draining_a_backlog_reads_the_local_status_only_once(nodes: Nodes) -> No
         nodes.clock += 2 * puller.BEAT_MS
     assert nodes.position.startswith("life 1005 ")
     assert nodes.asked["look"] == 1
+
+
+class Merging(Nodes):
+    """The local node has no position yet, so it needs a full merge. Each scan of the origin has two pages."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.position, self.collections, self.run_ids, self.local = "", b"0", [b"run", b"run"], fields("here")
+
+    def call(self, node: str, script: Any, keys: Any, args: list[Any], deadline: float) -> Answer:
+        if script is scripts.AP_STATUS:
+            return Answer([self.local, b"%d" % self.clock, b"0", 0, 0, []])
+        if script is scripts.AP_MARKS:
+            mark = self.collections if node == "here" else b"0"
+            return Answer([fields(node), mark, mark, b""])
+        if script is scripts.AP_SCAN:
+            page = int(args[0])
+            return Answer([fields(node), b"0" if page else b"1", 0, b"", self.run_ids[page]])
+        return super().call(node, script, keys, args, deadline)
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"),
+    [
+        ({"local": [b"member", b"east", b"here", b"2", b"1", b"life", b""]}, "region epoch"),
+        ({"collections": b"1"}, "holdfast repair there --suspect"),
+        ({"run_ids": [b"run", b"next run"]}, "restarted"),
+    ],
+)
+def test_an_outdated_or_restarted_origin_does_not_count_as_merged(fault: dict[str, object], cause: str) -> None:
+    nodes, lease = Merging(), threading.Event()
+    lease.set()
+    vars(nodes).update(fault)
+    with pytest.raises(puller.Skip, match=cause):
+        pulling(nodes).step(lease)
+    assert nodes.position == ""
+
+
+def test_a_full_merge_finishes_only_with_the_lease() -> None:
+    nodes, lease = Merging(), threading.Event()
+    with pytest.raises(puller.Skip, match="lease"):
+        pulling(nodes).step(lease)
+    assert nodes.position == ""
+    lease.set()
+    pulling(nodes).step(lease)
+    assert nodes.position.startswith("life 5 ")

@@ -1,4 +1,4 @@
-"""The rules for fencing, unfencing, confirming and promoting a region (region/serving.py)."""
+"""The rules for fencing, unfencing, confirming and promoting a region, and for arming or cancelling its failover."""
 
 from __future__ import annotations
 
@@ -6,8 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from holdfast import cli
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
-from holdfast.nodes.status import Status, served_by, serving_epoch, superseded_by, with_last_heartbeat
+from holdfast.nodes.links import drive
+from holdfast.nodes.status import Status, Statuses, served_by, serving_epoch, superseded_by, with_last_heartbeat
+from holdfast.region import lease, switchover
 from holdfast.region.fence import replicas_behind
 from holdfast.region.promotion import promote_plan
 from holdfast.region.serving import (
@@ -360,3 +363,49 @@ def test_a_replica_has_caught_up_only_when_it_shows_the_same_fence(late: Status)
     there = {n: replace(copy(n), guard=Guard(FENCED, "west", n, 2, 1, f"inc-{n}")) for n in NAMES}
     assert replicas_behind(there, "west", 2) == []
     assert replicas_behind({**there, "b": late}, "west", 2) == ["b"]
+
+
+@pytest.mark.parametrize("status", [AWAY, primary("c", state=RECOVERING), primary("c", state=PROMOTED), copy("c")])
+def test_automatic_failover_is_armed_only_if_every_node_is_a_member(status: Status) -> None:
+    reads = {lease.Step.POLL_OWN: WEST | {"c": status}}  # any other step, such as a write, raises KeyError
+    with pytest.raises(RegionRefused, match=r"^c:"):
+        drive(lease.arm("west"), reads.__getitem__)
+
+
+@pytest.mark.parametrize(
+    ("own", "peers", "named"),
+    [
+        ({n: copy(n, "east", 2) for n in NAMES}, east(), "active region"),
+        (
+            WEST,
+            {n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES},
+            "holdfast health",
+        ),
+    ],
+    ids=["standby", "outdated"],
+)
+def test_only_the_region_that_served_last_can_reset_the_witness(own: Statuses, peers: Statuses, named: str) -> None:
+    claim = lease.Record(lease.CLAIMED, "east", 1, 2)
+    reads = {lease.Step.POLL_OWN: own, lease.Step.POLL_PEERS: peers, lease.Step.READ_WITNESS: claim}
+    with pytest.raises(RegionRefused, match=named):
+        drive(lease.disarm("west", confirmed=True), reads.__getitem__)
+
+
+@pytest.mark.parametrize("third", [AWAY, primary("c", epoch=2, state=FENCED, switchover="2:committed")])
+def test_a_switchover_is_not_cancelled_if_a_concurrent_commit_may_have_won(third: Status) -> None:
+    def voted(node: str, vote: str) -> Status:
+        return primary(node, epoch=2, state=FENCED, fenced_from=MEMBER, fenced_epoch=1, switchover=f"2:{vote}")
+
+    offered = {n: voted(n, switchover.OFFERED) for n in NAMES}
+    split = {"a": voted("a", switchover.CANCELLED), "b": voted("b", switchover.COMMITTED)}
+    with pytest.raises(RegionRefused, match="dr_failover"):
+        drive(switchover.cancel(offered, EAST, "west"), lambda _: split | {"c": third})
+    drive(switchover.cancel(offered, EAST, "west"), lambda _: split | {"c": voted("c", switchover.CANCELLED)})
+
+
+@pytest.mark.parametrize("option", ["--epoch=0", "--epoch=-1", f"--epoch={1 << 31}", "--wait-for-replicas=0"])
+def test_a_number_out_of_range_is_a_usage_error(option: str, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit) as ended:
+        cli.arguments_parser().parse_args(["region", "fence", "--epoch=2", "--reason=test", option])
+    assert ended.value.code == 2
+    assert option.partition("=")[0] in capsys.readouterr().err.splitlines()[-1]

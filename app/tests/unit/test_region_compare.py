@@ -353,3 +353,8 @@ def test_an_abandoned_output_file_is_removed(tmp_path: Path) -> None:
     out.line({})
     out.abandon()
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_missing_file_of_unreplicated_writes_is_named(tmp_path: Path) -> None:
+    with pytest.raises(SettingsError, match=r"absent\.jsonl"):
+        read_summary(tmp_path / "absent.jsonl")

@@ -1,16 +1,20 @@
-"""The decisions of `holdfast repair`, on in-memory nodes. tests/simulation covers faults."""
+"""The decisions of repairs, membership changes and settling, on in-memory nodes. tests/simulation covers faults."""
 
 from __future__ import annotations
 
 import itertools
+from collections.abc import Callable
+from copy import deepcopy
 from dataclasses import replace
 
 import pytest
 
 from holdfast.cp.contract import GuardMismatch, NotDone, Register, Reply
-from holdfast.nodes.guard import FENCED, MEMBER, RECOVERING, Guard
+from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
+from holdfast.region.settle import settle
 from holdfast.repair.heal import WINDOW, copy_all, heal, readmit
 from holdfast.repair.last_resort import heal_all, readmit_all, usable
+from holdfast.repair.membership import Change, Goal
 from holdfast.repair.plan import (
     Code,
     Compare,
@@ -32,9 +36,12 @@ from holdfast.repair.plan import (
     Stopped,
     SwapGuard,
     check_target,
+    inspect_nodes,
     raise_interrupted,
     valid,
 )
+from holdfast.repair.reconcile import reconcile_healed, repair_floors
+from holdfast.repair.sync import sync_voters
 
 NAMES = ("a", "b", "c")
 
@@ -328,3 +335,140 @@ def test_repair_all_excludes_a_node_behind_the_region_epoch_of_the_majority() ->
     with pytest.raises(Stopped) as stopped:
         usable(one | {"b": NodeState(guard("b", state=FENCED), False, "run-b")}, NAMES, "lab")
     assert stopped.value.code is Code.FENCED
+
+
+class Faulty(Nodes):
+    """Nodes that time out on each request for which ``fails(node, step)`` is true."""
+
+    def __init__(self, fails: Callable[[str, Step], bool], *guards: Guard | None) -> None:
+        super().__init__(*guards)
+        self.fails = fails
+
+    def answer(self, node: str, step: Step) -> StepReply:
+        return NotDone("timeout", False) if self.fails(node, step) else super().answer(node, step)
+
+
+def refusal(nodes: Nodes, steps: Steps, cause: str) -> Code:
+    """Assert that the procedure stops with ``cause`` and changes nothing. Return its exit code."""
+    before = deepcopy((nodes.guards, nodes.data, nodes.floors))
+    with pytest.raises(Stopped, match=cause) as stopped:
+        nodes.drive(steps)
+    assert (nodes.guards, nodes.data, nodes.floors) == before
+    return stopped.value.code
+
+
+@pytest.mark.parametrize(
+    ("stranger", "code"),
+    [
+        (None, Code.DATA_WITHOUT_GUARD),
+        (guard("z"), Code.WRONG_NODE),
+        (replace(guard("c"), region="x"), Code.WRONG_NODE),
+    ],
+)
+def test_repair_all_does_not_merge_foreign_data(stranger: Guard | None, code: Code) -> None:
+    nodes = Nodes(guard("a"), None, stranger)
+    nodes.put("c", "k", 1, "foreign")
+    assert refusal(nodes, heal_all(NAMES, "lab", lambda: "fresh", quiet), "^c:") is code
+
+
+@pytest.mark.parametrize(("kind", "reports"), [(Floor, 0), (Page, 0), (Fetch, 1)])
+def test_repair_all_stops_if_a_node_fails_and_a_rerun_recovers_its_data(kind: type, reports: int) -> None:
+    nodes = Faulty(lambda node, step: node == "c" and isinstance(step, kind), None, None, guard("c"))
+    nodes.floors["c"] = f"{1:016x}"
+    nodes.put("c", "k", 2, "the last copy")
+    in_doubt: list[list[str]] = []
+    with pytest.raises(Stopped) as stopped:
+        nodes.drive(heal_all(NAMES, "lab", lambda: "fresh", quiet, in_doubt=in_doubt.append))
+    assert stopped.value.code is Code.UNREACHABLE
+    assert {g.state for g in nodes.guards.values()} == {RECOVERING}
+    assert len(in_doubt) == reports, "possibly deleted keys are reported only after a complete scan"
+    nodes.fails = lambda *_: False
+    nodes.drive(heal_all(NAMES, "lab", lambda: "again", quiet))
+    assert nodes.data["a"]["k"].value == "the last copy"
+
+
+def test_one_server_under_two_names_is_not_repaired() -> None:
+    class Aliased(Nodes):
+        def answer(self, node: str, step: Step) -> StepReply:
+            return super().answer("b" if node == "c" else node, step)
+
+    nodes = Aliased(guard("a"), None, None)
+    assert refusal(nodes, heal_all(NAMES, "lab", lambda: "fresh", quiet), "^b, c:.*NODES") is Code.WRONG_NODE
+
+
+@pytest.mark.parametrize("lost", ["b", "c"], ids=["source", "target"])
+def test_a_repaired_node_is_not_checked_for_damage_after_a_node_fails(lost: str) -> None:
+    nodes = Nodes(guard("a"), guard("b"), None)
+    healed = nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
+    nodes.away = {lost}
+    assert refusal(nodes, reconcile_healed(healed, NAMES, frozenset(), quiet), "^c:") is Code.UNREACHABLE
+
+
+def test_a_damaged_floor_that_cannot_be_replaced_fails_the_repair() -> None:
+    nodes = Nodes(*map(guard, NAMES))
+    nodes.floors["b"] = "f" * 16
+    states = nodes.drive(inspect_nodes(NAMES))
+    nodes.away = {"b"}
+    assert refusal(nodes, repair_floors(states, nodes.guards), "^b:.*floor") is Code.UNREACHABLE
+
+
+# Membership changes
+
+
+class Shrink(Change):
+    """Removes the nodes b and c."""
+
+    fresh = progress = fill_ap = hand_over_ap = moved = None  # a refused change calls none of these
+
+    def __init__(self, without: str = "") -> None:
+        super().__init__(Goal("lab", NAMES, frozenset("bc"), frozenset("a"), frozenset(without)))
+
+
+@pytest.mark.parametrize(
+    ("state", "recorded", "without", "code", "cause"),
+    [
+        (PROMOTED, "a,b,c", "", Code.UNSETTLED, "holdfast region status"),
+        (MEMBER, "", "", Code.WRONG_NODE, "holdfast bootstrap"),
+        (MEMBER, "a,b,c,d,e", "", Code.WRONG_NODE, "CHANGING_NODES"),
+        (MEMBER, "a,b,c", "bc", Code.NO_MAJORITY, "without b, c"),
+    ],
+)
+def test_an_unsafe_membership_change_is_refused(
+    state: str, recorded: str, without: str, code: Code, cause: str
+) -> None:
+    nodes = Nodes(*(replace(guard(n, state=state), nodes=recorded) for n in NAMES))
+    assert refusal(nodes, Shrink(without).steps(), cause) is code
+
+
+def test_a_membership_change_gives_up_if_it_cannot_raise_the_epoch() -> None:
+    nodes = Faulty(lambda _, step: isinstance(step, SwapGuard), *(replace(guard(n), nodes="a,b,c") for n in NAMES))
+    assert refusal(nodes, Shrink().steps(), "guards") is Code.OVERTAKEN
+
+
+def test_a_sync_stops_if_its_source_restarts() -> None:
+    """A SCAN cursor from before the restart would skip keys."""
+
+    class Restarting(Nodes):
+        def answer(self, node: str, step: Step) -> StepReply:
+            reply = super().answer(node, step)
+            return replace(reply, run_id="restarted") if isinstance(step, Page) and step.cursor != "0" else reply
+
+    nodes = Restarting(*map(guard, NAMES))
+    for node, number in itertools.product(NAMES, range(11)):
+        nodes.put(node, f"k{number}", 1, "v")
+    assert refusal(nodes, sync_voters(nodes.guards, quiet), "^a: restarted") is Code.UNREACHABLE
+
+
+# Settling after a promotion
+
+
+def test_a_node_that_was_excluded_from_settling_cannot_settle_later() -> None:
+    nodes = Nodes(*(guard(n, state=PROMOTED) for n in NAMES))
+    nodes.put("c", "k", 1, "discarded")
+    assert set(nodes.drive(settle(NAMES, "lab", quiet, frozenset("c")))) == {"a", "b"}
+    assert refusal(nodes, settle(NAMES, "lab", quiet), "^c:") is Code.MUST_EMPTY
+
+
+def test_a_minority_cannot_settle() -> None:
+    nodes = Nodes(*(guard(n, state=PROMOTED) for n in NAMES))
+    assert refusal(nodes, settle(NAMES, "lab", quiet, frozenset("bc")), "quorum") is Code.NO_MAJORITY

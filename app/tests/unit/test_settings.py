@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from holdfast import __version__, settings
+from holdfast import __version__, cli, settings
 from holdfast.errors import Forbidden, SettingsError, Unauthorized
 from holdfast.server.auth import Tokens, hash_token, require
 
@@ -56,10 +57,14 @@ def test_peer_nodes_are_matched_by_name(env: dict[str, str]) -> None:
         ("REGION", ""),
         ("ZONE", "a b"),
         ("NODES", ""),
+        ("NODES", ","),
         ("NODES", "db_g1"),
         ("NODES", "db_g1=h:1,db_g1=h:2"),
         ("NODES", "db_g1=h:1,db_g2=h:1"),
         ("NODES", "db_g1=h:99999"),
+        ("CHANGING_NODES", "db_g9"),
+        ("CHANGING_NODES", "db_g1,db_g2"),
+        ("WITNESS", "w:6379"),
         ("PEER_NODES", "db_g1"),
         ("PEER_NODES", "db_g1=o1:6379"),
         ("PEER_NODES", "db_g1=o1:6379,db_g3=o2:6379"),
@@ -159,3 +164,25 @@ def test_a_write_token_may_also_read_but_not_administer() -> None:
     for header in (None, "", "Bearer", "Bearer ", "Basic the-token-of-a-writer", "Bearer x", "Bearer " + "y" * 9999):
         with pytest.raises(Unauthorized):
             require(tokens.identify(header), "read")
+
+
+def test_a_timeout_too_long_to_renew_a_lease_is_refused_only_with_a_witness(env: dict[str, str]) -> None:
+    env |= {"PEER_NODES": "db_g1=o1:1,db_g2=o2:1", "NETWORK_TIMEOUT_SEC": str(settings.MAX_LEASED_TIMEOUT_SEC + 0.1)}
+    settings.load(env)
+    with pytest.raises(SettingsError, match="NETWORK_TIMEOUT_SEC"):
+        settings.load(env | {"WITNESS": "w:6379"})
+
+
+def test_an_unreadable_certificate_or_secret_is_named(env: dict[str, str], tmp_path: Path) -> None:
+    with pytest.raises(SettingsError, match=r"REDIS_TLS_CA_FILE.*missing\.pem"):
+        settings.load(env | {"REDIS_TLS": "on", "REDIS_TLS_CA_FILE": str(tmp_path / "missing.pem")})
+    (tmp_path / "secret_key").unlink()
+    (tmp_path / "secret_key").mkdir()  # what Docker mounts in place of a missing file
+    with pytest.raises(SettingsError, match=r"secret_key.*IsADirectoryError"):
+        settings.load(env)
+
+
+def test_the_replicator_refuses_cp_mode(env: dict[str, str], capsys: pytest.CaptureFixture[str]) -> None:
+    with mock.patch.dict("os.environ", env, APP_MODE="cp", NODES="db_g2=127.0.0.1:1"):
+        assert cli.main(["replicate"]) == 2
+    assert "APP_MODE" in capsys.readouterr().err
