@@ -387,6 +387,19 @@ def test_repair_all_stops_if_a_node_fails_and_a_rerun_recovers_its_data(kind: ty
     assert nodes.data["a"]["k"].value == "the last copy"
 
 
+@pytest.mark.parametrize("silent", ["a", "abc"])
+def test_repair_all_keeps_the_floor_of_a_node_that_misses_one_poll(silent: str) -> None:
+    def fails(node: str, step: Step) -> bool:
+        return node in silent and isinstance(step, Inspect) and nodes.rounds > 1
+
+    nodes = Faulty(fails, guard("a"), None, guard("c", state=RECOVERING))
+    nodes.floors["a"] = floor = f"{9:016x}"
+    nodes.put("c", "old", 5, "collected, or the last copy")
+    in_doubt: list[str] = []
+    nodes.drive(heal_all(NAMES, "lab", lambda: "fresh", quiet, frozenset("a"), in_doubt.extend))
+    assert (in_doubt, nodes.floors) == (["old"], dict.fromkeys(NAMES, floor))
+
+
 def test_one_server_under_two_names_is_not_repaired() -> None:
     class Aliased(Nodes):
         def answer(self, node: str, step: Step) -> StepReply:

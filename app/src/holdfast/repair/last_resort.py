@@ -89,7 +89,7 @@ def heal_all(
         yield from move(name, states[name].guard, guard, max(states[n].history for n in present))
     # Give every node the highest garbage collection floor. Keep registers below it, because one may be a value's last
     # copy. Keeping them can resurrect a deleted key, so such keys are reported.
-    states = yield from inspect_nodes(names)
+    states |= yield from inspect_nodes(names)  # a node that misses this poll still counts, with its earlier floor
     floor = max(s.floor for s in states.values())
     replies = yield [(n, Floor(g, floor)) for n, g in guards.items()]
     if not all(isinstance(t, Done) for t in replies):
