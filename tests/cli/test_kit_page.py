@@ -72,3 +72,9 @@ def test_a_mistyped_field_name_is_reported_with_its_line():
     with pytest.raises(Problem) as refusal:
         parse(released(KIT).replace("vault_password", "vault_pasword"), "kit.ini")
     assert "vault_password" in refusal.value.cause and "line 5" in refusal.value.fix
+
+
+def test_a_text_without_a_kit_is_refused():
+    with pytest.raises(Problem, match=r"notes\.txt") as refusal:
+        parse("Ask Anna for the kit.\n", "notes.txt")
+    assert "[kit]" in refusal.value.fix

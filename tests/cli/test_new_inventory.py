@@ -51,6 +51,8 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
             "2 hosts have the address 10.0.0.1",
         ),
         ([*NAT, "d1,10.0.0.4,west,d"], {"between-regions": "public"}, "d1 has no public address"),
+        ([*NAT, "d1,10.0.0.4,west,d,public=198.51.100.1"], {"between-regions": "vpn"}, "'vpn'"),
+        (ZONES, {"key": "ssh-ed25519 AAAA"}, "not its path"),
         (ZONES, {"stretched": "100.5"}, "100.5 ms"),
         (ZONES, {"stretched": "-4"}, "'-4'"),
         (ZONES, {"stretched": "80"}, "operations host"),
@@ -113,6 +115,14 @@ def test_invalid_input_is_refused_with_cause_and_fix(tmp_path, monkeypatch, host
 )
 def test_common_input_forms_are_normalized(question, typed, expected):
     assert getattr(decisions, question)(typed) == (decisions.Host(*expected) if question == "host" else expected)
+
+
+@pytest.mark.parametrize("words", [["{{mine}}"], ["mine", "--state-directory={{mine}}"]])
+def test_a_directory_name_with_special_characters_is_a_usage_error(tmp_path, monkeypatch, capsys, words):
+    monkeypatch.chdir(tmp_path)
+    with pytest.raises(SystemExit) as ended:
+        init.main(words, "init")
+    assert ended.value.code == 2 and "{{mine}}" in capsys.readouterr().err and not list(tmp_path.iterdir())
 
 
 def test_a_relative_key_path_becomes_absolute(tmp_path, monkeypatch):

@@ -13,9 +13,10 @@ import pytest
 from holdfast_ops.errors import Problem
 from holdfast_ops.vault import PATH, leftovers, pipe, revocations
 from holdfast_ops.vault.file import Vault
-from holdfast_ops.vault.keys import Key
+from holdfast_ops.vault.keys import Key, from_file
 
 from tests.support.git_clones import clone, commit, git
+from tests.support.stubs import Reply, Stub
 
 DEV, PROD = Key(b"development", "dev"), Key(b"production", "prod")
 
@@ -148,3 +149,40 @@ def test_a_stray_vault_copy_is_reported_if_ansible_would_load_it(tmp_path, name)
     Vault((tmp_path / PATH).parent / name, [PROD]).write("vault_a: 0")
     with pytest.raises(Problem, match=name):
         leftovers.check_copies(tmp_path, [PROD])
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [(b"a: SECRET\xe9\n", "UTF-8"), (b"a: 1\nb: SECRET: x\n", "line 2"), (b"a:SECRET\n", "mapping")],
+)
+def test_a_malformed_vault_is_refused_without_showing_its_content(tmp_path, content, cause):
+    (file := tmp_path / "vault.yml").write_bytes(PROD.encrypt(content))
+    with pytest.raises(Problem, match=cause) as refusal:
+        Vault(file, [PROD]).normalized()
+    assert "SECRET" not in str(refusal.value)
+
+
+def test_an_unreadable_vault_is_not_taken_for_an_empty_one(tmp_path):
+    (file := tmp_path / "vault.yml").mkdir()
+    with pytest.raises(Problem, match=r"vault\.yml"):
+        Vault(file, [PROD])
+
+
+def test_a_missing_password_file_is_named(tmp_path):
+    with pytest.raises(Problem, match=r"absent\.txt"):
+        from_file(str(tmp_path / "absent.txt"))
+
+
+def test_a_crash_of_the_pipe_is_not_taken_for_a_wrong_password(tmp_path, monkeypatch):
+    python = Stub(tmp_path / "python", {"* decrypt": Reply(stderr="MemoryError", code=1)})
+    monkeypatch.setattr(pipe, "ansible", lambda _: python.path)
+    with pytest.raises(Problem, match="MemoryError") as failure:
+        pipe.run("decrypt", b"data", PROD.password)
+    assert not isinstance(failure.value, pipe.Rejected)
+
+
+def test_a_merge_conflict_beside_the_vault_is_reported_with_its_file(tmp_path):
+    (tmp_path / PATH).parent.mkdir(parents=True)
+    (tmp_path / PATH).with_name("mine.yml").write_text("<<<<<<< HEAD\na: 1\n=======\na: 2\n>>>>>>> main\n")
+    with pytest.raises(Problem, match=r"mine\.yml"):
+        leftovers.check_conflicts(tmp_path)

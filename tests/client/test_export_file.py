@@ -76,6 +76,8 @@ def test_a_missing_line_is_noticed_and_concatenated_exports_are_not_refused():
         b'{"key": "k", "value": "v", "expires": 1800000000}',
         b"{'key': 'k'}",
         b"key,value",
+        json.dumps({export_file.HEADER: 2}).encode(),
+        json.dumps({export_file.TRAILER: True, "keys": "all"}).encode(),
         b'{"key": "a", "value": "1", "key": "b", "value": "2"}',
         b'{"key": "k", "flags": 42, "value": "MTI="}',
         b'{"key": "k", "flags": 0, "value": "plain"}',

@@ -102,10 +102,16 @@ def test_rejected_requests_raise_specific_errors(service):
             service.client(token="slow", timeout=0.5).get("k")
 
 
-def test_another_web_server_is_not_taken_for_holdfast(service):
+def test_another_web_server_is_not_taken_for_holdfast(service, monkeypatch):
     server = http_server(lambda _: "It works")
+    monkeypatch.setattr(server.RequestHandlerClass, "do_DELETE", server.RequestHandlerClass.do_GET, raising=False)
+    client = service.client(f"http://127.0.0.1:{server.server_port}")
     with pytest.raises(Refused):
-        service.client(f"http://127.0.0.1:{server.server_port}").get("k")
+        client.get("k")
+    with pytest.raises(Refused):
+        list(client.list(""))
+    with pytest.raises(OutcomeUnknown):
+        client.delete("k")
     server.shutdown()
 
 

@@ -64,6 +64,7 @@ def test_other_types_are_refused_by_name_before_any_request(service, lossy):
     for name, call in [
         ("key", lambda: client.get(None)),
         ("key", lambda: client.lock(17, 60)),
+        ("value", lambda: client.put("k", None)),
         ("prefix", lambda: list(client.list(None))),
         ("prefix", lambda: client.page(("a/", "b/"))),
         ("after", lambda: client.page("", ([], None))),
@@ -86,6 +87,30 @@ def test_put_warns_only_if_an_empty_value_comes_from_standard_input(service, com
     assert not command("put unset ''").err
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(b"v")))
     assert not command("put unset").err
+
+
+@pytest.mark.parametrize(("stream", "named"), [("stdin", "standard input"), ("stdout", "standard output")])
+def test_put_with_a_closed_stream_writes_nothing(service, command, monkeypatch, stream, named):
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, stream, None)
+        done = command("put closed-stream")
+    assert done.code == 2 and named in done.err and service.client().get("closed-stream") is None
+
+
+def test_a_missing_address_or_redis_library_is_named(command, monkeypatch):
+    monkeypatch.setitem(sys.modules, "redis", None)
+    done = command("import redis://127.0.0.1:1")
+    assert done.code == 2 and "pip install redis" in done.err
+    monkeypatch.delenv("HOLDFAST_URL")
+    done = command("get k")
+    assert done.code == 2 and "HOLDFAST_URL" in done.err
+
+
+def test_a_token_of_two_lines_or_a_zero_poll_interval_is_refused(service):
+    with pytest.raises(ValueError, match="token"):
+        service.client(token="one\ntwo")
+    with pytest.raises(ValueError, match="poll"):
+        service.client().lock("k", 60, poll=0)
 
 
 def suggested_url(message) -> str:

@@ -12,7 +12,7 @@ import redis
 
 from tests.restores.engine import NOT_RUNNING, Previews
 from tests.support.role_modules import load
-from tests.support.stubs import Stub
+from tests.support.stubs import Reply, Stub
 from tests.support.waiting import wait_for
 
 MODULE = load("restore_region", "restore_region_load")
@@ -101,3 +101,17 @@ def test_a_size_above_32_bits_is_read_and_a_missing_one_is_tolerated(tmp_path, h
     (tmp_path / "appendonlydir").mkdir()
     (tmp_path / "appendonlydir/appendonly.aof.1.base.rdb").write_bytes(b"REDIS0012" + header)
     assert MODULE.recorded_memory(tmp_path) == size
+
+
+def test_a_docker_error_is_shown_and_nothing_is_started(host):
+    host.names.append("db_g1")
+    host.docker.add({"inspect *": Reply(stderr="No such object: db_g1", code=1)})
+    with pytest.raises(MODULE.Failed, match="No such object"):
+        host.load(available_mib=1000)
+    assert not host.docker.called("run *")
+
+
+def test_a_load_that_times_out_names_the_setting(host):
+    host.docker.add({"exec * ping": "LOADING", "inspect *": "running 0"})
+    with pytest.raises(MODULE.Failed, match="restore_region_load_timeout_seconds"):
+        MODULE.await_load("db_g1", str(host.place), seconds=0)

@@ -72,6 +72,12 @@ def test_a_mistake_in_a_declaration_is_an_error(fields):
         declaration.parse({"mine": {"help": "any"} | fields})
 
 
+def test_the_help_names_a_runbook_whose_declaration_is_not_a_mapping(tmp_path):
+    (runbook := tmp_path / "mine.yml").write_text("[{vars: {runbook_arguments: [to]}}]")
+    with pytest.raises(SystemExit, match=r"mine\.yml: runbook_arguments"):
+        declaration.print_help(str(runbook))
+
+
 def test_a_runbook_without_a_declaration_keeps_its_checks_and_the_old_output_names(tmp_path):
     runs = Runs(tmp_path)
     check = """- hosts: all

@@ -87,3 +87,11 @@ def test_neither_a_confirmation_nor_prefixes_that_the_image_cannot_load_replace_
         with pytest.raises(host.module.Failure):
             host.act(state, json.dumps([json.loads(CONTENT)[0] | {"prefixes": ["a/"]}]))
     assert host.module.FILE.read_text() == before
+
+
+def test_a_host_without_the_service_gets_no_tokens(tmp_path):
+    module = load("app", "app_tokens")
+    module.FILE, module.METRIC_FILE = tmp_path / "secrets/api_tokens", tmp_path / "tokens.prom"
+    with pytest.raises(module.Failure, match="holdfast-deploy site"):
+        module.act(CONTENT, "reloaded", check=False)
+    assert not list(tmp_path.iterdir())

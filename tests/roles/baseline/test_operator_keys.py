@@ -1,12 +1,15 @@
 """Operators' keys in authorized_keys, and the hosts' keys in the inventory. test_ssh_access.py logs in with them."""
 
+from types import SimpleNamespace
+
 import pytest
-from ansible.errors import AnsibleFilterError
+from ansible.errors import AnsibleActionFail, AnsibleFilterError
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from holdfast_ops.hosts import operator_keys
+from holdfast_ops.hosts import login, operator_keys
 
 from tests.support.role_modules import load
+from tests.support.stubs import Reply, Stub
 
 authorized = load("baseline", "baseline_authorized_keys")
 ANNA, BEN, PROVIDER = (
@@ -108,3 +111,30 @@ def test_a_replaced_host_replaces_only_its_own_entries(tmp_path):
         operator_keys.known_hosts_with(str(file), [("a1", [PROVIDER]), ("b1", ["error"]), ("", [ANNA])])
         == f"a1 {PROVIDER}\nb1 {BEN}\nc1 {BEN}\n"
     )
+
+
+def test_a_stray_copy_of_a_key_file_grants_no_access(tmp_path):
+    (tmp_path / "ben.pub~").write_text(BEN)
+    with pytest.raises(AnsibleFilterError, match=r"ben\.pub~"):
+        operator_keys.operator_keys(str(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"),
+    [
+        ({"* -G *": Reply(stderr="Bad configuration option", code=255)}, "Bad configuration option"),
+        ({"* true": Reply()}, "ben.* -q "),
+    ],
+    ids=["unknown user", "unknown key"],
+)
+def test_no_key_is_removed_unless_ssh_reports_who_logs_in(tmp_path, fault, cause):
+    rules = {
+        "* -G *": "user admin\nhostname 127.0.0.1\nport 22",
+        "* true": Reply(stderr="debug1: Server accepts key: id ED25519 SHA256:anna"),
+    }
+    ssh = Stub(tmp_path / "ssh", rules)
+    connection = SimpleNamespace(get_option={"ssh_executable": ssh.path, "host": "127.0.0.1", "timeout": 60}.get)
+    removed = {"SHA256:ben": "ben"}
+    assert login.check(connection, verify=False, removed=removed)["user"] == "admin"
+    with ssh.override(fault), pytest.raises(AnsibleActionFail, match=cause):
+        login.check(connection, verify=False, removed=removed)

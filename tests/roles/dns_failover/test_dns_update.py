@@ -2,6 +2,7 @@
 
 import threading
 import time
+from unittest import mock
 
 import dns.exception
 import dns.flags
@@ -217,3 +218,18 @@ def test_a_server_with_an_outdated_zone_is_reported(named):
     named.apply("west", 2)
     assert MODULE.behind(["127.0.0.1", "127.0.0.9"], named.port, "kv.example", ("west", 2), 2) == ["127.0.0.9"]
     assert MODULE.behind(["127.0.0.1"], named.port, "kv.example", ("west", 3), 0.5) == ["127.0.0.1"]
+
+
+def test_a_move_that_loses_every_race_is_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr(MODULE, "TRIES", 1)
+    for method, result in {"held": ("east", 1), "records": None, "update": False}.items():
+        monkeypatch.setattr(MODULE.Primary, method, mock.Mock(return_value=result))
+    with pytest.raises(MODULE.Refused, match="keeps changing"):
+        Named(tmp_path).apply("west", 2)
+
+
+def test_a_malformed_response_is_reported(tmp_path, monkeypatch):
+    for transport in ("tcp", "udp"):
+        monkeypatch.setattr(dns.query, transport, mock.Mock(side_effect=dns.exception.FormError))
+    with pytest.raises(MODULE.Refused, match="malformed"):
+        Named(tmp_path).apply("west", 2)
