@@ -342,6 +342,18 @@ def test_a_missing_data_file_is_reported_as_damage(node: FakeNode, backup_set: P
     assert failed_restore(node, str(piece)) == 5
 
 
+def test_a_read_error_in_a_data_file_is_reported_as_damage(node: FakeNode, backup_set: Path):
+    piece, real = node.store / "files" / backup_sets.read(backup_set).pieces[0].path, Path.open
+
+    def failing(path: Path, *arguments, **options):
+        if path == piece:
+            raise OSError(errno.EIO, "Input/output error")
+        return real(path, *arguments, **options)
+
+    with mock.patch.object(Path, "open", failing):
+        assert failed_restore(node, f"{piece}: Input/output error") == 5
+
+
 def test_an_unreadable_set_is_reported_as_damage(node: FakeNode, backup_set: Path):
     backup_set.unlink()
     backup_set.mkdir()

@@ -3,12 +3,15 @@
 import json
 import re
 import shutil
+import sys
+from unittest.mock import Mock
 
 import pytest
 
 from tests.support.git_clones import commit, git
 from tests.support.loaded_ansible import playbook
 from tests.support.programs import succeeded
+from tests.support.role_modules import load
 from tests.support.runs import REASON, RUNBOOK, Runs
 
 SITE = "[{hosts: 'one:two', tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}]"
@@ -69,3 +72,20 @@ def test_a_reverted_or_copied_vault_blocks_only_runs_that_deploy_tokens(place, f
         assert (
             "vault_LOCAL_42.yml" in done.stderr if fault == "copy" else ("token revoke b" in done.stdout) == bool(code)
         )
+
+
+def test_a_run_that_began_before_a_revocation_cannot_record_its_tokens(tmp_path):
+    module = load("evidence", "deployed_checkout")
+
+    def record(tokens, seen):
+        params = {"path": tmp_path / "deployed.json", "checkout": {"source": "anna"}}
+        params |= {"tokens": tokens, "checked": {"tokens": seen}}
+        module.AnsibleModule = lambda **_: Mock(params=params, check_mode=False, fail_json=lambda msg: sys.exit(msg))
+        module.main()
+
+    record(["a", "b"], seen=[])
+    record(["a"], seen=["a", "b"])
+    before = {file: file.read_text() for file in tmp_path.iterdir()}
+    with pytest.raises(SystemExit, match="checkout"):
+        record(["a", "b"], seen=["a", "b"])
+    assert {file: file.read_text() for file in tmp_path.iterdir()} == before
