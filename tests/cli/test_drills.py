@@ -182,11 +182,12 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
 
 
 @pytest.mark.long
-def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, monkeypatch, tmp_path, capsys):
+def test_lab_drill_runs_both_runbooks_and_fails_without_measurements(lab, ssh, monkeypatch, tmp_path, capsys):
     """Runs the real runbooks, with stubs for their roles and for the lab."""
     stage, environment = Stage(tmp_path / "stage"), playbook.playbook_environment()
     inventory = stage._inventory(tmp_path, ())
-    inventory.write_text(inventory.read_text().replace("  vars:\n", "  vars:\n    evidence_drills_allowed: true\n"))
+    reachable = inventory.read_text().replace("ansible_port: 1\n", f"ansible_port: {ssh}\n")
+    inventory.write_text(reachable.replace("  vars:\n", "  vars:\n    evidence_drills_allowed: true\n"))
     monkeypatch.setattr(paths, "INVENTORY", inventory)
     monkeypatch.setattr(playbook, "playbook_environment", lambda: environment | stage.env)
     monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))

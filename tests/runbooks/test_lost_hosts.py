@@ -2,8 +2,6 @@
 
 import json
 import shutil
-import socket
-import threading
 
 import pytest
 
@@ -55,25 +53,6 @@ def test_an_existing_node_and_a_first_deployment_need_no_active_region(tmp_path)
     assert zones.run("--limit", "old", west=False)[0] == 0
     code, output = zones.run(west=False)
     assert code == 0 and "ACTIVE new as at first" in output, output
-
-
-@pytest.fixture
-def ssh():
-    """A port that sends an SSH banner."""
-    server = socket.create_server(("127.0.0.1", 0))
-
-    def greet():
-        while True:
-            try:
-                link, _ = server.accept()
-            except OSError:
-                return
-            with link:
-                link.sendall(b"SSH-2.0-x\r\n")
-
-    threading.Thread(target=greet, daemon=True).start()
-    yield server.getsockname()[1]
-    server.close()
 
 
 class NameServers:
