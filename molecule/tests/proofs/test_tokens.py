@@ -102,7 +102,7 @@ def test_a_revoked_token_is_refused_in_both_regions(lab, token, tmp_path):
 
 def test_a_host_that_misses_a_revocation_is_named_and_raises_an_alert(lab):
     def alerted() -> list[str]:
-        """Includes pending alerts, which fire after five minutes."""
+        """Includes pending alerts, which appear 60 s after the last change and fire five minutes later."""
         series = query(lab, "lab-ops1", 'ALERTS{alertname="TokensOutdated"}')
         return re.findall('instance="(.*?)"', "".join(series))
 
@@ -117,7 +117,7 @@ def test_a_host_that_misses_a_revocation_is_named_and_raises_an_alert(lab):
         done = deploy("tokens", "-e", json.dumps(closed_port))
         assert done.returncode != 0 and f"{missed} may" in done.stdout, done.stdout
         assert statuses(lab, leaked, lab.serving[0], STANDBY) == {401} and 401 not in statuses(lab, leaked, missed)
-        wait_on_lab("the alert names only that host", lambda: alerted() == [missed], 90)
+        wait_on_lab("the alert names only that host", lambda: alerted() == [missed], 60 + 90)
     finally:
         timed("tokens")
     assert statuses(lab, leaked, missed) == {401}

@@ -151,6 +151,7 @@ groups:
           first: "systemctl status docker; df -h /var/lib/docker"
           runbook_url: docs/alerts/LogBlocked.md
       # Compares each host and each instance with the host whose tokens changed last. Older images export no digest.
+      # Until it fires, a change on any host restarts the wait, so that a rollout from host to host does not page.
       - alert: TokensOutdated
         expr: |
           group by (region, zone, instance) (
@@ -158,6 +159,11 @@ groups:
             unless on (digest) topk(1, holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"})
           )
           and on () holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"}
+          unless on () (
+            max(holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"})
+            > max(max_over_time(holdfast_tokens_changed_timestamp_seconds{part_of="holdfast"}[10m] offset 1m))
+            unless on () ALERTS{part_of="holdfast", alertname="TokensOutdated", alertstate="firing"}
+          )
         for: 5m
         labels: {severity: critical, part_of: holdfast}
         annotations:

@@ -36,6 +36,19 @@ tests:
         eval_time: 9m
         exp_samples: [{labels: '{instance="a1"}', value: 1}, {labels: '{instance="b1"}', value: 1}]
 
+  - name: a slow rollout of tokens raises no alert until it stalls
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="a1", digest="new"}', values: "0x11"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="b1", digest="old"}', values: "-90x3 stale"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="b1", digest="new"}', values: "_x4 240x7"}
+      - {series: 'holdfast_tokens_changed_timestamp_seconds{instance="c1", digest="old"}', values: "-90x11"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="TokensOutdated", alertstate="firing"}', eval_time: 9m}
+      - expr: count by (instance) (ALERTS{alertname="TokensOutdated", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{instance="c1"}', value: 1}]
+
   - name: without the hosts' metrics, the instances' tokens cannot be judged
     interval: 1m
     input_series:
