@@ -43,6 +43,8 @@ def _problems(edge: Edge, report: Record | None) -> list[str]:
         elif status["peers"] and not node["confirmed"]:
             # without a second region, a restarted node needs no confirmation
             problems.append(f"{name} has restarted and is not confirmed yet")
+        elif node.get("awaits_verification"):
+            problems.append(f"{name} has restarted and its data is not verified yet")
     for answer in report["edges"]:
         if answer.get("status") != 200 or str(answer.get("json", {}).get("zone")) != str(edge["zone"]):
             problems.append(f"{answer['item']} is not served by its own zone, {edge['zone']}")

@@ -3,7 +3,10 @@
 import json
 
 import pytest
+from holdfast.region.status_json import dump
 from holdfast_ops.drill.zone import drill_zone_plan
+
+from tests.support.service.statuses import primary
 
 VOTER = {"reachable": True, "role": "primary", "state": "member", "confirmed": True}
 HOSTS = {"east": ["e1", "e2", "e3"], "west": ["w1"]}
@@ -56,6 +59,7 @@ def test_a_restarted_node_needs_no_confirmation_without_a_second_region():
         ({"e2": report("e2", node={"reachable": False})}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"state": "promoted"})}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"confirmed": False})}, "db_g3"),
+        ({"e2": report("e2", node=dump(primary("db_g3", verified="an older run")))}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"problem": "disk"})}, "db_g3"),
         ({"e2": report("e2", answers="1")}, "e2:5001"),
         ({"e2": report("e2", changing=["db_g4"])}, "change"),

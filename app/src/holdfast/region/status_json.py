@@ -58,6 +58,7 @@ class NodeStatus(TypedDict, total=False):
     horizon_ms: int
     note: str
     switchover: str
+    awaits_verification: bool  # of its data, after a restart
     problem: str
 
 
@@ -107,6 +108,8 @@ def dump(status: Status) -> NodeStatus:
         fields |= {"primary_offset": status.primary_offset, "link_down_seconds": status.link_down_seconds}
     if status.fenced_from or (guard is not None and guard.state == FENCED):
         fields["fenced_from"] = status.fenced_from
+    if status.role == "primary" and status.awaits_verification:
+        fields["awaits_verification"] = True
     unset = Status(True)
     for name in _OPTIONAL:
         if getattr(status, name) != getattr(unset, name):
