@@ -109,9 +109,11 @@ def edge(tmp_path) -> Iterator[tuple[Edge, socketserver.UDPServer]]:
     with (
         http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service) as service,
         socketserver.ThreadingUDPServer(("127.0.0.1", 0), Resolver) as names,
+        contextlib.ExitStack() as running,
     ):
         for server in (service, names):
             threading.Thread(target=server.serve_forever, daemon=True).start()
+            running.callback(server.shutdown)  # or the thread spins on its closed socket
         made = Edge(tmp_path, names.server_address[1], service.server_address[1])
         try:
             made.wait_until_ready()
@@ -119,8 +121,6 @@ def edge(tmp_path) -> Iterator[tuple[Edge, socketserver.UDPServer]]:
         finally:
             made.process.kill()
             made.process.wait()
-            service.shutdown()
-            names.shutdown()
 
 
 def test_the_edge_serves_without_dockers_dns_and_reports_a_dropped_write_as_outcome_unknown(edge):

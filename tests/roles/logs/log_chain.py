@@ -13,6 +13,7 @@ from typing import Any
 
 from tests.support import ROOT
 from tests.support.local_servers import certificate, create_ca, free_port
+from tests.support.missing_programs import require
 from tests.support.plays import run_play
 from tests.support.waiting import wait_for
 
@@ -132,6 +133,7 @@ class Chain:
 
 def rsyslogd(config: Path) -> list[str | Path]:
     """The command that runs rsyslogd with its bundled C library, because this machine's may be older."""
+    require(DEBIAN)
     [loader] = (DEBIAN / "usr").glob("lib*/ld-linux-*.so.*")
     [found] = (DEBIAN / "usr/lib").glob("*/libc.so.6")
     program = [loader, "--library-path", found.parent, DEBIAN / "usr/sbin/rsyslogd", "-M", found.parent / "rsyslog"]

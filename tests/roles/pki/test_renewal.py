@@ -23,6 +23,8 @@ from tests.support.authority import Authority, pem
 from tests.support.certificate_hosts import DAY, PASSPHRASE, Fleet
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.root  # the role gives its files to root
+
 SERVICES = [{"name": name, "owner": 0} for name in ("edge", "redis_node")]
 
 
