@@ -29,6 +29,7 @@ PROGRAMS = set(
 #: Test directory or file -> the programs that it starts indirectly, through a script or playbook.
 INDIRECT: dict[str, tuple[str | Path, ...]] = {
     "app/tests/integration/test_backlog_benchmark.py": ("redis-server",),
+    "app/tests/integration/test_backup_nodes.py": ("redis-server",),
     "app/tests/integration/test_drill_keys.py": (Path("/usr/bin/redis-cli"),),
     "app/tests/integration/test_envelope.py": ("redis-server",),
     "tests/repositories": ("restic",),
