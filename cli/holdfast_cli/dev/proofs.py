@@ -52,7 +52,9 @@ GROUPS = {
         "10,000 simulation seeds; long integration tests",
         [["env", f"SIMULATION_SEEDS={SEEDS}", *pytest("app/tests/simulation")], long("app/tests/integration")],
     ),
-    "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
+    "tooling": Group(
+        "the long tests of tests/", [long(tests) for tests in ("tests/restores", *TOOLING, "tests/repositories")]
+    ),
     "client": Group(
         "each release's own tests; export and import of 250,000 keys; installation with pip", [long("tests/client")]
     ),
