@@ -201,7 +201,8 @@ def test_a_public_address_that_leads_to_another_machine_is_refused(servers):
     try:
         assert "listening" in other.stderr.readline()
         succeeded(servers.host.run("nft", "add rule ip t c ip daddr 192.0.2.99 tcp dport 2222 dnat to 10.0.0.12:2200"))
-        code, output = servers.site("--accept-host-keys", "-e", "firewall_ssh_port=2222")
+        # The second sshd shares the hosts' network, so the firewall sees it as their software.
+        code, output = servers.site("--accept-host-keys", "-e", "firewall_ssh_port=2222 accept_changes=software")
     finally:
         other.terminate()
         other.wait()

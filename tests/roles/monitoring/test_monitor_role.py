@@ -115,7 +115,7 @@ def test_a_second_run_changes_nothing(host):
 
 
 def test_a_new_ca_restarts_alertmanager_alone(host):
-    assert host.run("sh", "-ec", CERTIFICATES).returncode == 0
+    succeeded(host.run(CERTIFICATES, "/etc/holdfast/exporters"))
     code, output, calls = host.ansible("role.yml", entry="run")
     assert (code, calls) == (0, ["restart prometheus-alertmanager"]), output
 
