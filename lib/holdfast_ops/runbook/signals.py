@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import Any
 
+from ansible_patches import interrupted_plays
+
 
 class Signals:
     """Create it after Ansible has installed its own handlers."""
@@ -21,6 +23,7 @@ class Signals:
         self._previous: dict[int, Any] = {
             number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
         }
+        interrupted_plays.limit_cleanup()
         for number, handler in self._previous.items():
             if handler != signal.SIG_IGN:  # under nohup, the run outlives its terminal
                 signal.signal(number, self._handle)

@@ -5,6 +5,7 @@ Runs the real lock play, before a play that calls a command.
 
 import json
 import os
+import shutil
 import time
 
 import pytest
@@ -78,6 +79,14 @@ def hosts(tmp_path, ssh):
 def test_hosts_outside_the_limit_are_locked_too_and_released_however_the_run_ends(hosts, command, code):
     assert (hosts.deploy("--limit=one", command=command), hosts.left()) == (code, [])
     assert (hosts.place / "locked").read_text().split() == ["locks/one/deployment.lock", "locks/two/deployment.lock"]
+
+
+@long
+def test_the_lock_is_released_if_the_run_is_terminated_while_a_worker_sends_its_result(hosts):
+    (hosts.place / "action_plugins").mkdir()
+    shutil.copy(ROOT / "tests/roles/evidence/interrupted_worker.py", hosts.place / "action_plugins")
+    (hosts.place / "site.yml").write_text(f"{DEPLOYMENT}    - interrupted_worker:\n")
+    assert (hosts.deploy("--limit=one"), hosts.left()) == (-15, [])
 
 
 @long
