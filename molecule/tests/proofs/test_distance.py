@@ -105,7 +105,7 @@ def drill(lab, applications, name: str, to: str, follow_seconds: float, **option
     assert max(late.values()) <= follow_seconds, late
     for one in applications:
         if one.library is holdfast_client:  # only the one write in flight may fail
-            assert [type(error) for error in one.errors(since)] in ([], [OutcomeUnknown]), one.errors(since)
+            assert [type(error) for error in one.errors(since)] in ([], [OutcomeUnknown]), one.error_log(since)
     return record, lost
 
 

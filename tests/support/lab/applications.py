@@ -68,6 +68,14 @@ class Application(threading.Thread):
     def errors(self, since: float) -> list[Exception]:
         return [write.error for write in self.writes if write.ended > since and write.error]
 
+    def error_log(self, since: float) -> str:
+        """One line for each error, with its time in UTC, to compare with the phases in a run's record."""
+        return "\n".join(
+            f"{time.strftime('%T', time.gmtime(write.ended))} {self.name} {write.error!r}"
+            for write in self.writes
+            if write.ended > since and write.error
+        )
+
     def downtime(self, since: float) -> float:
         """The longest time without an acknowledged write."""
         times = [since, *(write.ended for write in self.acknowledged(since)), time.time()]
