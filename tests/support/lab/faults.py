@@ -87,6 +87,7 @@ def _block_log(lab) -> None:
 
     def flood(number: int) -> None:
         client = lab.client()
+        client.headers["X-Holdfast-Handover"] = "no"  # the flood slows the zone, and must not move to another
         for count in range(1500):
             client.post(f"{lab.edges[1]['ap']}/write/{number}-{count}-{'k' * 400}", data="", timeout=10)
 
