@@ -76,5 +76,7 @@ def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
     failed = sum(len(client.failed) for client in clients)
     print(f"{pairs} writes and as many reads in {seconds:.0f} s, {failed} failed, the slowest took {slowest:.1f} s")
     for client in clients:
+        if client.failed:
+            print(f"failed through zone {client.edge['zone']}, in {client.mode} mode: {client.failed[:3]}")
         assert client.done > seconds, "the client completed too few requests"
         assert len(client.failed) <= lost, (client.edge["zone"], client.mode, len(client.failed), client.failed[:3])
