@@ -8,9 +8,13 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, wait_until_ready
+from tests.support.lab.measured import hosts_first
 from tests.support.lab.regions import EVIDENCE, region_status
 
 KEYS = 3000
+#: As in the other proofs. At 100, the load and Ansible together overload two slow cores, and the limits then measure
+#: that instead of the switchover.
+WRITES_PER_SECOND = 40
 
 
 @pytest.fixture(scope="module")
@@ -18,8 +22,9 @@ def drills(lab, tmp_path_factory):
     """Run one round. Returns the finished process and its JSON results."""
     wait_until_ready(lab)
     file = tmp_path_factory.mktemp("drills") / "drills.json"
-    command = [ROOT / "bin/drills", "--count", "1", "--keys", str(KEYS), "--writes-per-second", "100", "--json", file]
-    done = subprocess.run(command, env=USERS_ENVIRONMENT, capture_output=True, text=True)
+    options = ["--count", "1", "--keys", str(KEYS), "--writes-per-second", str(WRITES_PER_SECOND), "--json", file]
+    with hosts_first():
+        done = subprocess.run([ROOT / "bin/drills", *options], env=USERS_ENVIRONMENT, capture_output=True, text=True)
     print(done.stdout)
     assert file.exists(), done.stdout + done.stderr
     return done, json.loads(file.read_text())
