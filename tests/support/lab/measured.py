@@ -61,7 +61,7 @@ def steady_writeback() -> Iterator[None]:
 
 
 @contextmanager
-def measured(lab, directory: Path) -> Iterator[None]:
+def measured(lab, directory: Path, rate: float = RATE) -> Iterator[None]:
     """Run load during the block, and assert that no request fails and that p99 latency stays below MAX_P99_MS."""
     os.sync()
     wait_until_ready(lab)
@@ -70,7 +70,7 @@ def measured(lab, directory: Path) -> Iterator[None]:
     env = os.environ | {"PYTHONPATH": str(ROOT / "app/src")}
     servers = [f"--resolver={lab.hosts[name]['address']}" for name in lab.watchers]
     given = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"], *servers]
-    options = [f"--rate={RATE}", "--duration=3600", "--realtime"]
+    options = [f"--rate={rate}", "--duration=3600", "--realtime"]
     targets = [
         part
         for mode, port in (("cp", 5001), ("ap", 5002))
@@ -95,7 +95,7 @@ def measured(lab, directory: Path) -> Iterator[None]:
     for (mode, name), one in operations.items():
         print(mode, name, one["outcomes"], {p: one["latency_ms"][p] for p in ("p50", "p99", "max")})
     print(f"{report['seconds']:.0f} s, the client stalled for {report['probe']['stalled_seconds']} s")
-    assert sum(one["offered"] for one in operations.values()) > report["seconds"] * RATE, (
+    assert sum(one["offered"] for one in operations.values()) > report["seconds"] * rate, (
         "the client sent too few requests"
     )
     for what, one in operations.items():
