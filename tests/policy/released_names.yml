@@ -1,19 +1,18 @@
-# The names released in f06a5c5, 78c018f, 76714929 (0.2.0) and 0.3.0. Never remove one: to rename something, keep the
-# old name as an alias. At a release, add the new names from the output of `PYTHONPATH=app/src:cli:client/src:lib python
-# tests/support/public_names.py`.
-# Leave out its false matches among events and
-# metrics, and the role variables that it repeats under `inventory`.
+# The names released in f06a5c5, 78c018f, 76714929 (0.2.0), f1c6e9dd (0.3.0) and 0.4.0. Never remove one: to rename
+# something, keep the old name as an alias. At a release, add the new names from the output of
+# `PYTHONPATH=app/src:cli:client/src:lib python tests/support/public_names.py`. Leave out its false matches among events
+# and metrics, playbooks that start with `_`, and the role variables and derived values under `inventory`.
 alerts: >-
   AcmeOrderFails AlertmanagerClusterSplit BackupMissing BackupTooOld BackupsNotTended BreakerFlaps
   CertificateAuthorityEnds CertificateEnds CertificateEndsThisWeek CertificateRenewalFails CertificateSupplyLow
   CircuitBreakerOpen ClientsUseClosedRegion ConnectionFailures DiskFills DiskNearlyFull DrillOverdue EdgeDown
-  EntriesOfTheFuture ErrorBudgetBurns FailedOver FailoverNotArmed FailoverRefused HighErrorRate HighStaleness
-  HostClockNotKept HostDown ImageUpdatesPending JobMissing LeaseExpired LogBlocked LogForwardingFails LogsNotArriving
-  MonitoringBroken NameServerDown NameServersDisagree NoRegionServes NoStandby NodeClockWrong NodeDiskWriteFailed
-  NodeDown NodeDownForADay NodeMemoryCritical NodeMemoryNearlyFull NodeNotVoting OtherDiskNearlyFull PublicNamesGone
-  QuorumAtRisk QuorumLost RebootPending RegionNotSettled RegionUnseen RestoreNotVerified ServiceDown SlowRequests
-  StandbyBehind TargetDown TwoRegionsAtOneEpoch TwoRegionsServe TwoValuesOneVersion UnitFailed UpkeepOverdue Watchdog
-  ZoneNotReady
+  EdgeNearlyFull EntriesOfTheFuture ErrorBudgetBurns FailedOver FailoverNotArmed FailoverRefused HighErrorRate
+  HighStaleness HostClockNotKept HostDown ImageUpdatesPending JobMissing LeaseExpired LogBlocked LogForwardingFails
+  LogsNotArriving MonitoringBroken NameServerDown NameServersDisagree NoRegionServes NoStandby NodeClockWrong
+  NodeDamaged NodeDiskWriteFailed NodeDown NodeDownForADay NodeMemoryCritical NodeMemoryNearlyFull NodeNotVerified
+  NodeNotVoting OtherDiskNearlyFull PublicNamesGone QuorumAtRisk QuorumLost RebootPending RegionNotSettled RegionUnseen
+  RestoreNotVerified ServiceDown SlowRequests StandbyBehind TargetDown TokensOutdated TwoRegionsAtOneEpoch
+  TwoRegionsServe TwoValuesOneVersion UnitFailed UpkeepOverdue Watchdog ZoneNotReady ZoneSlow
 bin: control drills holdfast-deploy lab quickstart test vault-password
 bin/drills: --count --json --keys --writes-per-second
 bin/lab: --version create delay down drill reset ssh status up
@@ -28,7 +27,7 @@ client Client: >-
   delete.1.key delete.idempotent delete.if_version get get.1.key list list.1.prefix list.values lock lock.1.key
   lock.2.ttl lock.3.wait lock.poll page page.1.prefix page.2.after page.values put put.1.key put.2.value put.idempotent
   put.if_absent put.if_version put.ttl session session.1.token session_token update update.1.key update.2.change
-  update.ttl
+  update.ttl watch watch.1.key watch.2.wait
 client ConditionFailed: ConditionFailed HoldfastError
 client Entry: Entry __init__ __init__.1.key __init__.2.value __init__.3.version __init__.4.expires __init__.5.stale
   __init__.6.read_your_writes expires read_your_writes stale
@@ -36,6 +35,7 @@ client HoldfastError: HoldfastError __init__ __init__.1.message __init__.2.code 
 client Lock: >-
   Lock __enter__ __init__ __init__.1.client __init__.2.key __init__.3.ttl __init__.4.wait __init__.poll acquire key
   release remaining renew token ttl
+client LockBusy: HoldfastError LockBusy LockTimeout
 client LockLost: HoldfastError LockLost
 client LockTimeout: HoldfastError LockTimeout
 client OutcomeUnknown: HoldfastError OutcomeUnknown
@@ -48,8 +48,8 @@ error codes: >-
   precondition_failed=412 rate_limited=429 too_large=413 unauthorized=401 unavailable=503
 events: >-
   ACCEPT_FAILED AP_ABORTED AP_COMMIT AP_OUTCOME_UNKNOWN ARCHIVE_BEHIND AUTHENTICATION_FAILURE AUTHORIZATION_FAILURE
-  BACKUP_BESIDE BACKUP_CHECKED BACKUP_COLLECTED BACKUP_COMPARED BACKUP_COPIED BACKUP_DAMAGED BACKUP_DIFFERS
-  BACKUP_DOUBT BACKUP_EXTRACTED BACKUP_FAILED BACKUP_KEY BACKUP_LET_GO BACKUP_LINE_BEGAN BACKUP_MARKED BACKUP_NEWEST
+  BACKUP_BESIDE BACKUP_CHECKED BACKUP_COLLECTED BACKUP_COMPARED BACKUP_COPIED BACKUP_DAMAGED BACKUP_DIFFERS BACKUP_DOUBT
+  BACKUP_EXTRACTED BACKUP_FAILED BACKUP_KEY BACKUP_LET_GO BACKUP_LINE_BEGAN BACKUP_MARKED BACKUP_NEWEST
   BACKUP_NOT_WATCHED BACKUP_PLAN BACKUP_PRUNED BACKUP_REFUSED BACKUP_RESTORED BACKUP_SET BACKUP_SPAN BACKUP_VERIFIED
   BACKUP_WATCHING BACKUP_WATCH_TROUBLE BAD_REQUEST BREAKER_BOARD_ERROR BREAKER_CHANGE BREAKER_FORCED BREAKER_RELEASED
   CLIENT_GONE CLOCK_BAD CLOCK_GOOD CLOCK_WATCH_ERROR COLLECTOR_AWAY COLLECTOR_BACK CP_ABORTED CP_COMMIT
@@ -57,16 +57,17 @@ events: >-
   DIVERGENCE_FOUND DIVERGENCE_REPAIRED ENTRIES_PARKED ENTRY_OF_THE_FUTURE ENTRY_RESTAMPED EXPIRY_COLLECTION_BLOCKED
   FAILOVER FAILOVER_AGENT_ERROR FAILOVER_ARMED FAILOVER_CLAIMED FAILOVER_DISARMED FAILOVER_NOT_CLAIMED FORWARDING_FAILED
   FORWARDING_RESUMED FULL_MERGE_FINISHED FULL_MERGE_STARTED GUARD_CONFIRMED GUARD_SEEN INDEX_BUILT LIMITER_ERROR
-  LIMITER_LOCAL LIMITER_SHARED LINK_ERROR LOGS_MISSING LOGS_RESTORED LOG_RESUMED LWW_DISCARDED MEMBERS_EPOCH
-  MEMBERS_FINISHED MEMBERS_LEFT MEMBERS_PLAN MEMBERS_STOPPED MONITOR_ERROR NODE_AWAY_AT_START NODE_MISMATCH
-  OTHER_NODES PARKED_STOPPED PEER_REGION_SERVES POSITION_LOST RATE_LIMITED REGION_ADOPTED REGION_COMPARED
-  REGION_CONFIRMED REGION_FENCE REGION_FENCED REGION_PROMOTED REGION_SETTLED REGION_UNCONFIRMED REGION_UNFENCED
-  REGION_WATCH_ERROR REPAIR_AP_LEFT REPAIR_AP_MERGED REPAIR_AP_PURGED REPAIR_FINISHED REPAIR_FROM_ALL REPAIR_IN_DOUBT
-  REPAIR_MEMBER REPAIR_PLAN REPAIR_PROGRESS REPAIR_STOPPED REPLICATE_STARTED REPLICATE_STOPPING REPLICATION_ERROR
-  REPLICATION_LEASE REPLICATION_PAUSED REPOSITORY_AWAITED REPOSITORY_KEPT REPOSITORY_TROUBLE RESTAMP_FINISHED
-  RESTORE_FAILED RESTORE_VERIFIED SERVER_ERROR SETTLED SETTLE_ERROR SETTLE_PROGRESS SETTLE_WAITS SOCKET_UNAVAILABLE
-  TOMBSTONES_COLLECTED TOMBSTONES_ERROR TOMBSTONES_LEASE TOMBSTONES_WAIT TWO_REGIONS_AT_ONE_EPOCH TWO_VALUES_ONE_VERSION
-  UNEXPECTED_ERROR
+  LIMITER_LOCAL LIMITER_SHARED LINK_ERROR LOGS_MISSING LOGS_RESTORED LOG_DAMAGED LOG_RESUMED LWW_DISCARDED MEMBERS_EPOCH
+  MEMBERS_FINISHED MEMBERS_LEFT MEMBERS_PLAN MEMBERS_STOPPED MONITOR_ERROR NODES_UNVERIFIED NODE_ACCEPTED
+  NODE_AWAY_AT_START NODE_COMPARED NODE_DAMAGED NODE_MISMATCH NODE_VERIFIED OTHER_NODES PARKED_STOPPED
+  PEER_REGION_SERVES POSITION_LOST RATE_LIMITED REGION_ADOPTED REGION_COMPARED REGION_CONFIRMED REGION_FENCE
+  REGION_FENCED REGION_PROMOTED REGION_SETTLED REGION_UNCONFIRMED REGION_UNFENCED REGION_WATCH_ERROR REPAIR_AP_LEFT
+  REPAIR_AP_MERGED REPAIR_AP_PURGED REPAIR_FINISHED REPAIR_FROM_ALL REPAIR_IN_DOUBT REPAIR_MEMBER REPAIR_PLAN
+  REPAIR_PROGRESS REPAIR_STOPPED REPLICATE_STARTED REPLICATE_STOPPING REPLICATION_ERROR REPLICATION_LEASE
+  REPLICATION_PAUSED REPOSITORY_AWAITED REPOSITORY_KEPT REPOSITORY_TROUBLE RESTAMP_FINISHED RESTORE_FAILED
+  RESTORE_VERIFIED SERVER_ERROR SETTLED SETTLE_ERROR SETTLE_PROGRESS SETTLE_WAITS SOCKET_UNAVAILABLE TOKENS_INVALID
+  TOKENS_RELOADED TOMBSTONES_COLLECTED TOMBSTONES_ERROR TOMBSTONES_LEASE TOMBSTONES_WAIT TWO_REGIONS_AT_ONE_EPOCH
+  TWO_VALUES_ONE_VERSION UNEXPECTED_ERROR VERIFY_ERROR VERIFY_WAITS
 holdfast: >-
   --version agent backup bootstrap breaker compare evidence find-key hash-token health members parked probe pseudonym
   region repair replicate serve slow switchover
@@ -90,20 +91,23 @@ holdfast breaker: --auto --close --open --seconds --token-file --url
 holdfast compare: --face --face=ap --face=cp --heal --json --key --mode --mode=ap --mode=cp
 holdfast evidence: index metrics period report
 holdfast evidence metrics: --out
-holdfast evidence period: --from --inventory --out --to --unreachable
+holdfast evidence period: --address --alias --from --inventory --out --to --unreachable
 holdfast evidence report: --running
 holdfast find-key: --stdin
 holdfast health: --combine-hosts --json --of-hosts --page
 holdfast members: --check --without
 holdfast parked: list restamp
 holdfast parked restamp: --confirm
-holdfast probe: canary judge report run verify
+holdfast probe: canary judge remove-keys report run verify
 holdfast probe canary: --before --changed --json
 holdfast probe judge: --before --changed --json
+holdfast probe remove-keys: >-
+  --ca-file --duration --mode --mode=ap --mode=cp --resolver --target --targets --timeout --token-file
 holdfast probe report: --fault-at --json
 holdfast probe run: >-
-  --ca-file --duration --fallback --keep-alive --lock-and-counter --lost-zone --mode --mode=ap --mode=cp --out --prefix
-  --rate --read-rate --realtime --resolver --target --targets --timeout --token-file --value-bytes
+  --ca-file --defer-removal --duration --fallback --keep-alive --lock-and-counter --lost-zone --mode --mode=ap --mode=cp
+  --no-handover --out --prefix --rate --read-rate --realtime --remove-keys --resolver --target --targets --timeout
+  --token-file --value-bytes
 holdfast probe verify: >-
   --ca-file --mode --mode=ap --mode=cp --pause --rate --resolver --rounds --target --targets --timeout --token-file
   --wait
@@ -124,13 +128,14 @@ holdfast region unfence: --confirm --epoch
 holdfast repair: --all --check --confirm --suspect
 holdfast slow: --back --combine-hosts --edge --json --of-hosts --out --replica --round-trip-ms --seconds
 holdfast switchover: --advertise --epoch --reason
-holdfast-client: delete export get import list put
+holdfast-client: delete export get import list lock put
 holdfast-client delete: --ca-file --if-version --timeout --token-file --url
 holdfast-client export: --ca-file --prefix --timeout --token-file --url
-holdfast-client get: --ca-file --print-version --timeout --token-file --url
+holdfast-client get: --ca-file --if-not-version --print-version --timeout --token-file --url --wait
 holdfast-client import: >-
   --allow-incomplete --ca-file --keep-existing --prefix --single-node --timeout --token-file --url --workers
 holdfast-client list: --ca-file --timeout --token-file --url
+holdfast-client lock: --ca-file --hold-at-least --timeout --token-file --ttl --url --wait
 holdfast-client put: --ca-file --if-absent --if-version --timeout --token-file --ttl --url
 holdfast-deploy: --version fetch-inventory init kit lab move-state report run site token upkeep vault-password where
 holdfast-deploy init: >-
@@ -139,7 +144,7 @@ holdfast-deploy init: >-
 holdfast-deploy kit: --inventory -i
 holdfast-deploy move-state: >-
   --ask-vault-pass --ask-vault-password --inventory --vault-id --vault-pass-file --vault-password-file -J -i
-holdfast-deploy report: --from --inventory --out --records --to -i
+holdfast-deploy report: --alias --from --inventory --out --records --to -i
 holdfast-deploy site: --accept-host-keys --extra-vars --inventory --inventory-file -e -i
 holdfast-deploy token: add list revoke
 holdfast-deploy token add: >-
@@ -151,31 +156,32 @@ holdfast-deploy token revoke: >-
   --ask-vault-pass --ask-vault-password --inventory --vault-id --vault-pass-file --vault-password-file -J -i
 holdfast-deploy upkeep: --extra-vars --inventory -e -i
 inventory: >-
-  acme_host acme_trusted_cas address asked_edge backup_certificates backup_endpoints backup_openings
+  accept_changes acme_host acme_trusted_cas address asked_edge backup_certificates backup_endpoints backup_openings
   backup_server_wanted backup_wanted binds_own_address ca_directory certificate_distributors client_networks
-  drills_allowed extra_ca_certificates failover_by_itself folder_state_directory given_hosts host_addresses
-  host_names host_networks kept_directory load_balancer_addresses load_balancer_drain_seconds load_balancer_names
-  load_balancer_networks load_balancer_openings logs_archive_days logs_archive_wanted logs_collector_pki_roles
-  logs_fallback_monitor logs_monitor logs_monitors logs_openings main_region_assumed monitor_certificates
-  monitor_openings monitor_pki_roles monitoring_fault monitoring_openings monitoring_wanted monitoring_ways_in
-  monitors_there name_server_openings name_server_pki_roles node_addresses operations_certificates operations_endpoints
-  operations_repository peer_nodes pki_edge_endpoints pki_node_endpoints playbook_command private_network public_address
-  public_domain public_edges region region_active_at_first regions registry_address registry_openings rotation_variables
-  served_networks state_in_inventory versions_on_file witness_here witness_host witness_wanted zone_certificates
-  zone_openings zone_round_trip_ms
+  drills_allowed extra_ca_certificates failover_by_itself folder_state_directory foreign_names given_hosts
+  host_addresses host_names host_networks kept_directory load_balancer_addresses load_balancer_drain_seconds
+  load_balancer_names load_balancer_networks load_balancer_openings logs_archive_days logs_archive_wanted
+  logs_collector_pki_roles logs_fallback_monitor logs_monitor logs_monitors logs_openings main_region_assumed
+  monitor_certificates monitor_openings monitor_pki_roles monitoring_fault monitoring_openings monitoring_wanted
+  monitoring_ways_in monitors_there name_server_openings name_server_pki_roles node_addresses operations_certificates
+  operations_endpoints operations_repository peer_nodes pki_edge_endpoints pki_node_endpoints playbook_command
+  private_network public_address public_domain public_edges region region_active_at_first regions registry_address
+  registry_openings rotation_variables served_networks state_in_inventory versions_on_file witness_here witness_host
+  witness_wanted zone_certificates zone_openings zone_round_trip_ms
 metrics: >-
   ap_divergence_checks_total ap_divergence_last_check_timestamp_seconds ap_divergence_repaired_total
   ap_divergent_buckets ap_full_merges_total ap_outbox_entries ap_parked_entries ap_replication_active
   ap_replication_applied_total ap_replication_errors_total ap_replication_parked_total ap_replication_superseded_total
   ap_tombstones_blocked ap_tombstones_waiting ap_two_values_total app_body_budget_used_ratio app_request_latency_seconds
-  app_requests_running app_requests_total circuit_breaker_state data_staleness_known data_staleness_ms
-  db_connection_attempts_total db_connection_failures_total expiry_collection_blocked failover_lease_seconds
-  failover_state holdfast_backup_check_last_success_timestamp_seconds holdfast_backup_last_census_timestamp_seconds
-  holdfast_backup_last_moment_timestamp_seconds holdfast_backup_last_run_success
-  holdfast_backup_last_run_timestamp_seconds holdfast_backup_last_success_timestamp_seconds
-  holdfast_backup_repository_newest_timestamp_seconds holdfast_backup_retention_last_success_timestamp_seconds
-  holdfast_backup_verified_restore_last_run_success holdfast_backup_verified_restore_last_success_timestamp_seconds
-  holdfast_build_info holdfast_certificate_ca_end_timestamp_seconds holdfast_certificate_check_timestamp_seconds
+  app_requests_running app_requests_total app_requests_waiting circuit_breaker_state data_staleness_known
+  data_staleness_ms db_connection_attempts_total db_connection_failures_total expiry_collection_blocked
+  failover_lease_seconds failover_state holdfast_backup_check_last_success_timestamp_seconds
+  holdfast_backup_last_census_timestamp_seconds holdfast_backup_last_moment_timestamp_seconds
+  holdfast_backup_last_run_success holdfast_backup_last_run_timestamp_seconds
+  holdfast_backup_last_success_timestamp_seconds holdfast_backup_repository_newest_timestamp_seconds
+  holdfast_backup_retention_last_success_timestamp_seconds holdfast_backup_verified_restore_last_run_success
+  holdfast_backup_verified_restore_last_success_timestamp_seconds holdfast_build_info
+  holdfast_certificate_ca_end_timestamp_seconds holdfast_certificate_check_timestamp_seconds
   holdfast_certificate_problem holdfast_certificate_public_end_timestamp_seconds
   holdfast_certificate_public_start_timestamp_seconds holdfast_certificate_supply_end_timestamp_seconds
   holdfast_data_format holdfast_drill_broken_records holdfast_drill_last_run_success
@@ -183,13 +189,14 @@ metrics: >-
   holdfast_drill_loss_window_seconds holdfast_drill_rpo_seconds holdfast_drill_rto_seconds
   holdfast_image_updates_pending_since_timestamp_seconds holdfast_logs_forwarded_timestamp_seconds
   holdfast_logs_last_line_timestamp_seconds holdfast_max_data_format holdfast_reboot_pending_since_timestamp_seconds
-  holdfast_upkeep_expected_since_timestamp_seconds holdfast_upkeep_last_success_timestamp_seconds log_bytes_waiting
-  log_lines_dropped_total lww_conflicts_total node_clock_good node_clock_offset_ms node_voting rate_limiter_shared
-  region_peer_epoch region_replication_heartbeat_timestamp_seconds region_replication_heartbeat_unchanged_seconds
+  holdfast_tokens_info holdfast_upkeep_expected_since_timestamp_seconds holdfast_upkeep_last_success_timestamp_seconds
+  log_bytes_waiting log_lines_dropped_total lww_conflicts_total node_clock_good node_clock_offset_ms node_damaged
+  node_verified_timestamp_seconds node_voting rate_limiter_shared region_peer_epoch
+  region_replication_heartbeat_timestamp_seconds region_replication_heartbeat_unchanged_seconds
   region_replication_lag_seconds region_replication_link_up region_settled tombstones_collected_total tombstones_waiting
 playbooks: >-
   backup health hosts images leftovers monitoring names ports preflight prune_images records secrets site test_alert
-  verify zones
+  tokens verify zones
 recording rules: >-
   host_node:watched:count instance_mountpoint:disk_free:ratio region:failover_target:info region:hosts_up:sum
   region:nodes:count region:nodes_usable:max region:serving:bool region:standby:info region_mode:errors:rate30s
@@ -233,10 +240,10 @@ role docker_engine: >-
   registry_password registry_username
 role docker_engine entry points: keep_images main preflight settled
 role drill: >-
-  authorization_file boot_seconds ca_file changed credentials credentials_required directory edge_addresses
-  edge_port edges epoch extracts_directory face fallback_urls fault health_urls hosts judge_seconds outage_seconds
-  power_off_command power_on_command reads_per_second region regions replay_file replay_urls resolvers route_required
-  seconds urls writes_per_second zone zones zones.ap zones.cp zones.zone
+  authorization_file boot_seconds ca_file changed credentials credentials_required defer_key_removal directory
+  edge_addresses edge_port edges epoch extracts_directory face fallback_urls fault health_urls hosts judge_seconds
+  outage_seconds power_off_command power_on_command reads_per_second region regions remove_keys_of replay_file
+  replay_urls resolvers route_required seconds urls writes_per_second zone zones zones.ap zones.cp zones.zone
 role drill entry points: >-
   beside client credentials end finish judge main preflight replay setup start timed times zone_down zone_measure
   zone_plan zone_up
@@ -246,9 +253,9 @@ role edge: >-
   trust_file zone
 role edge entry points: drain fence main preflight unfence
 role evidence: >-
-  accept_stale_checkout allows_failover arguments confirmed directory drill drills_allowed facts fault lock_file
-  lock_stale_seconds measured metrics_directory metrics_hosts name operators_directory plan reason records_directory
-  records_hosts reinstated_tokens run_directory take_over_lock targets undo
+  accept_stale_checkout addresses allows_failover arguments confirmed directory drill drills_allowed facts fault
+  lock_file lock_stale_seconds measured metrics_directory metrics_hosts name operators_directory pause_seconds plan
+  reason records_directory records_hosts reinstated_tokens run_directory take_over_lock targets undo
 role evidence entry points: >-
   arguments checkout close collect confirm deployed idle main open preflight record renew share undo
 role exporters: >-
@@ -256,8 +263,9 @@ role exporters: >-
   nodes.host nodes.name nodes.port nodes_image redis_password units
 role exporters entry points: main preflight
 role firewall: >-
-  admin_networks builtin_openings isolation_seconds link_peers openings openings.from openings.name openings.ports
-  openings.protocol redirects redirects.address redirects.port redirects.to revert_seconds ssh_port
+  admin_networks builtin_openings extra_openings extra_openings.from extra_openings.name extra_openings.ports
+  extra_openings.protocol isolation_seconds link_peers openings openings.from openings.name openings.ports
+  openings.protocol redirects redirects.address redirects.port redirects.to revert_seconds service_ports ssh_port
 role firewall entry points: cut_link isolate main preflight rejoin
 role images: >-
   base base_suite build_directory checked checked.name checked.reference extra_ca_certificates fixed_versions
@@ -275,11 +283,11 @@ role membership entry points: begin change done drain left main preflight reach 
 role monitoring: >-
   advertise_address asked asked.address asked.name away away_seconds backup_seconds bind_address ca_file containers_port
   data_directories days domain edge_ap_port edge_cp_port files_directory health_image heartbeat_url host_port hosts
-  hosts.address hosts.containers hosts.name hosts.nodes hosts.region hosts.zone keeps_time latency_ms max_staleness_ms
-  monitors monitors.address monitors.name name_servers name_servers.address name_servers.name outage_seconds
-  password playbook_command public_addresses readers readers.addresses readers.password readers.username receivers
-  records_directory rpo_seconds runbook_base_url silence_reason silence_seconds silenced since storage_bytes
-  template_files tls upkeep_days username
+  hosts.address hosts.containers hosts.name hosts.nodes hosts.region hosts.zone keeps_time latency_ms link_cut
+  max_staleness_ms monitors monitors.address monitors.name name_servers name_servers.address name_servers.name
+  outage_seconds password playbook_command public_addresses readers readers.addresses readers.password readers.username
+  receivers records_directory renewal rpo_seconds runbook_base_url silence_reason silence_seconds silenced since
+  storage_bytes template_files tls upkeep_days username
 role monitoring entry points: files main preflight run silence test_alert unsilence verify
 role network: >-
   checks_connections host host.address host.binds_address host.edge_port host.openings host.private_network
@@ -337,6 +345,7 @@ role rotation: >-
   ansible_vault ca_file handout_directory kinds names nodes password_file registry_address registry_username roles stage
   step store urls
 role rotation entry points: advance main over preflight reached refused roll_out
+role safeguards: wait_seconds
 role slow: back client out round_trip_ms wait_seconds
 role slow entry points: look main plan preflight tell verify
 role upkeep: >-
@@ -366,10 +375,12 @@ route /read/{key}: GET GET.HOLDFAST_SESSION GET.X-Session-Token
 route /v1/kv: GET GET.after GET.limit GET.prefix GET.values
 route /v1/kv/{key}: >-
   DELETE DELETE.HOLDFAST_SESSION DELETE.If-Match DELETE.If-None-Match DELETE.X-Session-Token GET GET.HOLDFAST_SESSION
-  GET.If-Match GET.If-None-Match GET.X-Session-Token HEAD HEAD.HOLDFAST_SESSION HEAD.If-Match HEAD.If-None-Match
-  HEAD.X-Session-Token PUT PUT.HOLDFAST_SESSION PUT.If-Match PUT.If-None-Match PUT.X-Session-Token PUT.ttl
+  GET.If-Match GET.If-None-Match GET.Prefer GET.X-Session-Token HEAD HEAD.HOLDFAST_SESSION HEAD.If-Match
+  HEAD.If-None-Match HEAD.Prefer HEAD.X-Session-Token PUT PUT.HOLDFAST_SESSION PUT.If-Match PUT.If-None-Match
+  PUT.X-Session-Token PUT.ttl
 route /v1/tfstate/{key}: >-
-  DELETE GET POST POST.Content-MD5 POST.ID X-LOCK X-LOCK.Content-MD5 X-UNLOCK X-UNLOCK.Content-MD5
+  DELETE GET PATCH PATCH.Content-MD5 PATCH.ID POST POST.Content-MD5 POST.ID PUT PUT.Content-MD5 PUT.ID X-LOCK
+  X-LOCK.Content-MD5 X-UNLOCK X-UNLOCK.Content-MD5
 route /write/{key}: >-
   DELETE DELETE.HOLDFAST_SESSION DELETE.X-Session-Token POST POST.HOLDFAST_SESSION POST.X-Session-Token
 route /write/{key}/{value}: POST POST.HOLDFAST_SESSION POST.X-Session-Token
