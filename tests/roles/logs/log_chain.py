@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support import ROOT
+from tests.support.live_logs import complete_lines
 from tests.support.local_servers import certificate, create_ca, free_port
 from tests.support.missing_programs import require
 from tests.support.plays import run_play
@@ -116,11 +117,8 @@ class Chain:
         )
 
     def collected(self) -> list[dict[str, Any]]:
-        return [
-            json.loads(line)
-            for day in sorted(self.place.glob("log/hosts/a1/*.jsonl"))
-            for line in day.read_text().splitlines()
-        ]
+        days = sorted(self.place.glob("log/hosts/a1/*.jsonl"))
+        return [json.loads(line) for day in days for line in complete_lines(day)]
 
     def wait_for_all(self) -> Counter[int]:
         wait_for(
@@ -189,6 +187,4 @@ class Recorder:
             )
 
     def events(self) -> list[str]:
-        return (
-            [json.loads(line)["event"] for line in self.record.read_text().splitlines()] if self.record.exists() else []
-        )
+        return [json.loads(line)["event"] for line in complete_lines(self.record)] if self.record.exists() else []

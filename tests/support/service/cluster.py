@@ -27,6 +27,7 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from tests.support import ROOT
+from tests.support.live_logs import complete_lines
 from tests.support.loaded_python import Started, python
 from tests.support.releases import LAST_RELEASE, export
 from tests.support.waiting import wait_for
@@ -288,7 +289,7 @@ class App:
         raise AssertionError(f"no series {name}")
 
     def entries(self) -> list[dict[str, Any]]:
-        return [json.loads(line) for line in self.log.read_text().splitlines() if line.startswith("{")]
+        return [json.loads(line) for line in complete_lines(self.log) if line.startswith("{")]
 
     def stop(self) -> None:
         if self.process.poll() is None:
