@@ -8,6 +8,7 @@ from holdfast_cli.dev.programs import prepare_syslog_ng
 from holdfast_cli.progress import Report
 
 from tests.roles.logs.log_chain import WITHIN_SEC, Recorder, rsyslogd
+from tests.support.live_logs import complete_lines
 from tests.support.local_servers import listens
 from tests.support.plays import run_play
 from tests.support.role_modules import load_file
@@ -62,7 +63,7 @@ class Forwarding:
         wait_for("the receiver listens", lambda: listens(port), WITHIN_SEC, logs=[place / "receiver.log"])
 
     def received(self) -> list[dict]:
-        return [json.loads(line) for line in (self.place / "received").read_text().split("\n")[:-1]]
+        return [json.loads(line) for line in complete_lines(self.place / "received")]
 
     def wait_for_all(self) -> None:
         wait_for(
