@@ -111,7 +111,7 @@ def test_slow_node_is_identified_stopped_and_restarted(lab):
         assert " requests, p50 " in output, "the app instances must be measured while the probe is running"
     finally:
         host.check_output("docker update --cpus 1 db_g2")
-    with load(lab):
+    with load(lab, restarts=1):
         passed("find_slow", out=part, confirm=part)
         assert host.run("docker inspect --format '{{.State.Running}}' db_g2").stdout.strip() == "false"
         done, _ = runbook("find_slow", out="lab-a1/db_g1", confirm="lab-a1/db_g1")

@@ -16,7 +16,7 @@ from holdfast_ops import paths
 from holdfast_ops.lab.inventory import VAULT
 
 from tests.support import ROOT
-from tests.support.waiting import wait_for
+from tests.support.waiting import wait_for, wait_on_lab
 
 # The environment without Molecule's Ansible settings, so that the commands under test run as they would for a user.
 USERS_ENVIRONMENT = {
@@ -82,12 +82,24 @@ def wait_until_local(lab, edge, mode) -> None:
     )
 
 
-class Client(threading.Thread):
-    """Writes a key and reads it back through one edge, ten times a second, until `stopping` is set."""
+def reports_unreplicated(written, read) -> bool:
+    """Whether another node than the write's answered the session's read, and admitted that it may lack the write."""
+    if (written.status_code, read.status_code) != (200, 404):
+        return False
+    return read.json().get("read_your_writes") is False and read.json()["source"] not in written.json()["acks"]
 
-    def __init__(self, lab, edge, mode) -> None:
+
+class Client(threading.Thread):
+    """Writes a key and reads it back through one edge, ten times a second, until `stopping` is set.
+
+    A node that stops right after an AP write has the only copy until it is back. Up to `restarts` reads that report
+    this go to `unreplicated` instead of `failed`.
+    """
+
+    def __init__(self, lab, edge, mode, restarts: int = 0) -> None:
         super().__init__(daemon=True)
-        self.lab, self.edge, self.mode = lab, edge, mode
+        self.lab, self.edge, self.mode, self.restarts = lab, edge, mode, restarts
+        self.unreplicated: dict[str, str] = {}
         self.stopping = threading.Event()
         self.done, self.failed, self.slowest = 0, [], 0.0
 
@@ -100,12 +112,27 @@ class Client(threading.Thread):
                 written = client.post(f"{self.edge[self.mode]}/write/{key}", data=value, timeout=10)
                 session = {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
                 read = client.get(f"{self.edge[self.mode]}/read/{key}", headers=session, timeout=10)
-                if written.status_code != 200 or read.status_code != 200 or read.json()["value"] != value:
+                if len(self.unreplicated) < self.restarts and reports_unreplicated(written, read):
+                    self.unreplicated[key] = value
+                elif written.status_code != 200 or read.status_code != 200 or read.json()["value"] != value:
                     self.failed.append(f"{written.status_code} {written.text} / {read.status_code} {read.text}")
             except OSError as error:
                 self.failed.append(repr(error))
             self.slowest = max(self.slowest, time.monotonic() - started)
             self.done += 1
+
+    def assert_replicated(self) -> None:
+        """Wait until every zone returns the writes in `unreplicated`."""
+        client = self.lab.client()
+
+        def arrived() -> bool:
+            return all(
+                client.get(f"{edge[self.mode]}/read/{key}", timeout=10).json().get("value") == value
+                for key, value in self.unreplicated.items()
+                for edge in self.lab.edges
+            )
+
+        wait_on_lab(f"every zone has {list(self.unreplicated)}", arrived)
 
 
 class Disks:

@@ -52,14 +52,16 @@ def kill_at(at: str, command: list, **where) -> None:
 
 
 @contextmanager
-def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
+def load(lab, without: str = "", lost: int = 0, restarts: int = 0) -> Iterator[None]:
     """Run clients against every edge in both modes during the block, except in the zone `without`, which is expected to
     fail.
 
-    `lost` is how many requests each client may lose, because they were in flight when a fault hit.
+    `lost` is how many requests each client may lose, because they were in flight when a fault hit. `restarts` is
+    how often the block restarts a node: each time, an AP write may be unreadable until the node is back.
     """
     wait_until_ready(lab)
-    clients = [Client(lab, edge, mode) for edge in lab.edges if edge["zone"] != without for mode in ("cp", "ap")]
+    edges = [edge for edge in lab.edges if edge["zone"] != without]
+    clients = [Client(lab, edge, mode, restarts) for edge in edges for mode in ("cp", "ap")]
     for client in clients:
         client.start()
     started = time.monotonic()
@@ -78,5 +80,8 @@ def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
     for client in clients:
         if client.failed:
             print(f"failed through zone {client.edge['zone']}, in {client.mode} mode: {client.failed[:3]}")
+        if client.unreplicated:
+            print(f"unreadable while zone {client.edge['zone']}'s node was down: {list(client.unreplicated)}")
+            client.assert_replicated()
         assert client.done > seconds, "the client completed too few requests"
         assert len(client.failed) <= lost, (client.edge["zone"], client.mode, len(client.failed), client.failed[:3])
