@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.backup import collect
+from holdfast.backup import collect, command
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import sets as backup_sets
 from holdfast.backup.errors import Refused
@@ -109,12 +109,33 @@ def test_a_brief_load_of_backup_sets_keeps_only_the_last_aof_timestamp(node: Fak
 
 def test_a_second_watcher_is_refused(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr("signal.signal", lambda *_: None)
+    monkeypatch.setattr(command, "WATCH_LOCK_TIMEOUT_SEC", 0.2)
     node.link_files()
     with (node.store / "held/watch.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         code, [event] = run("watch", "--data", node.data, "--store", node.store)
     assert code == 4
     assert "watcher" in event["cure"]
+
+
+def test_the_watcher_starts_while_a_health_check_tests_its_lock(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr("signal.signal", lambda number, handler: handler(number, None))  # stop once started
+    node.link_files()
+    flock = fcntl.flock
+    with (node.store / "held/watch.lock").open("w") as health_check:
+        flock(health_check, fcntl.LOCK_SH)
+
+        def end_the_check_after_a_collision(file, operation: int) -> None:
+            try:
+                flock(file, operation)
+            except BlockingIOError:
+                health_check.close()
+                raise
+
+        monkeypatch.setattr(fcntl, "flock", end_the_check_after_a_collision)
+        code, events = run("watch", "--data", node.data, "--store", node.store)
+        assert health_check.closed
+    assert (code, events[0]["event"]) == (0, "BACKUP_WATCHING")
 
 
 @pytest.mark.parametrize("hours", ["0", "-1", "nan"])

@@ -7,12 +7,11 @@ is read and copied.
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import hashlib
 import os
 import shutil
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -24,6 +23,7 @@ from .aof_files import InvalidCommand, ScanResult
 from .aof_links import KEEP_FREE, AofLinks, Held
 from .clock_steps import NewWrites
 from .errors import Damaged, Refused
+from .file_lock import exclusive
 from .node_facts import NodeFacts
 from .sets import Base, Piece, Set
 
@@ -52,20 +52,10 @@ class _Progress:
     damaged: list[Damaged] = field(default_factory=list)
 
 
-@contextlib.contextmanager
-def lock_store(store: Path) -> Iterator[None]:
+def lock_store(store: Path) -> contextlib.AbstractContextManager[None]:
     """Keep collect and prune from running concurrently. Raises Refused after ``LOCK_TIMEOUT_SEC``."""
-    deadline = time.monotonic() + LOCK_TIMEOUT_SEC
-    with (store / "lock").open("w") as lock:
-        while True:
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                break
-            except OSError:
-                if time.monotonic() >= deadline:
-                    raise Refused(f"another backup is running in {store}", "wait for it to finish") from None
-            time.sleep(0.1)
-        yield
+    refusal = Refused(f"another backup is running in {store}", "wait for it to finish")
+    return exclusive(store / "lock", LOCK_TIMEOUT_SEC, refusal)
 
 
 def boot() -> tuple[str, float]:

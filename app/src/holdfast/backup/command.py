@@ -25,12 +25,15 @@ from . import sets as backup_sets
 from .aof_links import AofLinks, Watch
 from .collect import Collector, lock_store
 from .errors import Code, Damaged, Refused
+from .file_lock import exclusive
 from .node_facts import NodeClient, NodeFacts
 from .plan import Plan
 from .scratch_node import AttachedNode, ScratchNode
 
 #: The watcher polls at least this often, in case an inotify event is lost.
 WATCH_SEC = 1.0
+#: The container's health check looks for a watcher by taking its lock, and may run for three seconds.
+WATCH_LOCK_TIMEOUT_SEC = 5.0
 
 
 def execute(arguments: argparse.Namespace) -> int:
@@ -62,11 +65,8 @@ def _watch(arguments: argparse.Namespace) -> int:
     stopped: list[int] = []
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda number, _frame: stopped.append(number))
-    with (hold.held / "watch.lock").open("w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            raise Refused(f"{arguments.store} is already being watched", "stop the other watcher first") from None
+    refusal = Refused(f"{arguments.store} is already being watched", "stop the other watcher first")
+    with exclusive(hold.held / "watch.lock", WATCH_LOCK_TIMEOUT_SEC, refusal):
         watch = Watch(hold)  # start watching before the first poll, so that no new file is missed
         _emit("BACKUP_WATCHING", data=str(arguments.data))
         last_cause = ""
