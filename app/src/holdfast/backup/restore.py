@@ -8,7 +8,6 @@ does not vote and its outbox is not replicated until it has been repaired.
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import os
 import shutil
@@ -23,6 +22,7 @@ from . import aof_files
 from . import sets as backup_sets
 from .aof_files import DIRECTORY, MANIFEST
 from .errors import Damaged, Refused
+from .file_lock import exclusive
 from .plan import Plan
 
 #: Headroom for Redis's writes at startup and for file system overhead.
@@ -90,11 +90,8 @@ def _check_space(plan: Plan, where: Path) -> None:
 def _staging_directory(into: Path) -> Iterator[Path]:
     """Lock the target and yield a temporary path to build in, after removing any leftovers of a killed restore."""
     lock_path, staging = into.parent / f".{into.name}.restore.lock", into.parent / f".{into.name}.restoring"
-    with lock_path.open("w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            raise Refused(f"another restore into {into} is running", "wait for it to finish") from None
+    refusal = Refused(f"another restore into {into} is running", "wait for it to finish")
+    with exclusive(lock_path, timeout_sec=0, refusal=refusal):
         if staging.exists():
             shutil.rmtree(staging)
         try:
