@@ -48,7 +48,7 @@ PROXY = re.compile(r"(https?|no)_proxy", re.I)
 #: The environment variables passed to the container. Others may refer to files or programs that it lacks.
 FORWARDED = re.compile(
     r"HOLDFAST_(?!CONTROL|PYTHON)\w+|PIP_(INDEX_URL|EXTRA_INDEX_URL|TRUSTED_HOST|DEFAULT_TIMEOUT)|ANSIBLE_STRATEGY|"
-    r"CI|TERM|NO_COLOR|SUDO_USER|PYTEST_ADDOPTS|SIMULATION_SEEDS|PROBE_REQUESTS|CLIENT_KEYS|AUTO_DRILLS|"
+    r"CI|TERM|NO_COLOR|SUDO_USER|PYTEST_ADDOPTS|SIMULATION_\w+|PROBE_REQUESTS|CLIENT_KEYS|AUTO_DRILLS|"
     r"TFSTATE_PROGRAM"
 )
 API_ONLY = "bin/quickstart runs the API alone"

@@ -34,7 +34,15 @@ PURE = {
     "nodes.guard",
     "keys",
 }
-PURE |= {"cp.damage", "cp.fast_ballot", "nodes.trust"}
+PURE |= {
+    "cp.damage",
+    "cp.fast_ballot",
+    "nodes.trust",
+    "nodes.guard_book",
+    "nodes.joins",
+    "nodes.status",
+    "nodes.voting",
+}
 PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # the algorithms' input and output types
 IMPURE = set(
     (

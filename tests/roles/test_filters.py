@@ -58,7 +58,8 @@ def printed(**report):
 
 def status(epoch=1, peers=("db",), **changes):
     node = {"reachable": True, "role": "primary", "state": "member", "confirmed": True} | changes
-    return printed(serving_epoch=epoch, peers=dict.fromkeys(peers), nodes={"db": node})
+    node |= {"region": "east", "region_epoch": 1}
+    return printed(region="east", serving_epoch=epoch, peers=dict.fromkeys(peers), nodes={"db": node})
 
 
 STATES = {"db": "votes", "app_cp_1": "ready", "app_ap_1": "runs", "app_replicate": "runs", "app_cp_2": "stopped"}

@@ -33,6 +33,7 @@ from .nodes.pool import Nodes, Result
 from .region.horizon_watch import HorizonWatch
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
+from .repair.quorum_keeper import QuorumKeeper
 from .repair.verifier import BackgroundVerify
 from .settings import AgentSettings, NodeSettings, Settings
 from .telemetry import logs
@@ -86,6 +87,7 @@ class Replicator:
             thread.start()
         self._nodes.every_second(self._housekeeping)
         self._nodes.every_second(self._verifier.wake)
+        self._nodes.every_second(QuorumKeeper(self._settings, self._nodes, eager=True).check)
 
     def stop(self) -> None:
         """Finish the running rounds and give the lease back."""

@@ -15,6 +15,12 @@ GUARD = "holdfast:guard"
 ENTRYPOINT = SRC.parents[1] / "roles/redis_node/files/image/redis-node"
 #: Data format 2, and a timeout with which no request fails on a busy machine.
 PATIENT = {"DATA_FORMAT": "2", "NETWORK_TIMEOUT_SEC": "10"}
+COMPARING = (str(Path(__file__).parent / "scripts/always_comparing.py"),)
+
+
+def counts(app: App, name: str) -> bool:
+    """Whether the node's acknowledgement of a write counts."""
+    return name in app.write("probe", "").json.get("acks", ())
 
 
 def aof(node: Node) -> Path:

@@ -57,7 +57,8 @@ def run_rounds(cluster: Cluster, seed: int, believed: bool = False) -> Counter[s
     app, bad = cluster.run("serve", "cp", **PATIENT), cluster.nodes["db_g1"]
     for name in () if believed else cluster.nodes:
         cluster.run("replicate", "ap", name, DATA_FORMAT="2", TOMBSTONE_GRACE_SEC="2")
-    identity = ("state", "region", "node", "nodes", "region_epoch")
+    # A disk from before the node's last repair has another incarnation, and looks like a server that was replaced.
+    identity = ("state", "region", "node", "nodes", "region_epoch", "incarnation", "joined")
     for _round in range(ROUNDS):
         change(app, expected, rnd)
         before = bad.client().hmget(GUARD, *identity)

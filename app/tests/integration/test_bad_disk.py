@@ -9,10 +9,12 @@ from pathlib import Path
 import pytest
 
 from app.tests.integration.disks import (
+    COMPARING,
     GUARD,
     PATIENT,
     aof,
     contents,
+    counts,
     damaged,
     identical,
     is_trusted,
@@ -21,17 +23,11 @@ from app.tests.integration.disks import (
 )
 from app.tests.integration.health_command import findings
 from app.tests.integration.repairs import fill, load, repair
-from tests.support.service.cluster import App, Cluster, release_options
+from tests.support.service.cluster import Cluster, release_options
 from tests.support.service.two_regions import Regions
 from tests.support.waiting import wait_for
 
 FUTURE = f"00010001.{1:016x}.{0:028x}"
-COMPARING = (str(Path(__file__).parent / "scripts/always_comparing.py"),)
-
-
-def counts(app: App, name: str) -> bool:
-    """Whether the node's acknowledgement of a write counts."""
-    return name in app.write("probe", "").json.get("acks", ())
 
 
 def test_old_and_altered_data_is_not_served_and_is_corrected_and_reported(cluster: Cluster) -> None:
@@ -132,7 +128,7 @@ def test_a_rolling_restart_fails_no_request_of_this_release_or_the_last(regions:
             wait_for("it votes", lambda n=node: is_trusted(n) and counts(new, n.name) and counts(old, n.name))
     assert (set(seen_new["codes"]), set(seen_old["codes"]), damaged(west)) == ({"success"}, {"success"}, [])
     assert [len(node.client().keys("cp:old*")) for node in west.nodes.values()] == [3000] * 3
-    assert "NODE_ACCEPTED" not in {entry["event"] for one in replicators for entry in one.entries()}
+    assert "NODE_ACCEPTED" not in {entry["event"] for one in (new, *replicators) for entry in one.entries()}
     for process in (new, *replicators):  # a rollback
         process.stop()
     west.nodes["db_g1"].kill()
@@ -153,7 +149,7 @@ def test_a_node_votes_if_a_source_and_its_verifier_fail_during_its_verification(
     assert not is_trusted(node)
     other = cluster.run("replicate", "ap", "db_g3")
     wait_for("CP serves", lambda: counts(app, "db_g1"))
-    wait_for("it is reported", lambda: "NODE_ACCEPTED" in other.log.read_text())
+    wait_for("it is reported", lambda: "NODE_ACCEPTED" in other.log.read_text() + app.log.read_text())
     assert app.metric('node_verified_timestamp_seconds{node="db_g1"}') == 0
     assert [app.read(f"old{n}").json["value"] for n in range(30)] == [f"value {n}" for n in range(30)]
 

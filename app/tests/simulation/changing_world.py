@@ -25,7 +25,7 @@ LAST_RESORT = "left to repair --all --confirm"
 CONTROLS = {
     "two nodes at once": (33, 500),
     "next node before the keys are level": (59, 500),
-    "collected beside a new node": (78, 500),
+    "collected beside a new node": (77, 500),
 }
 
 

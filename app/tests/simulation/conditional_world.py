@@ -246,11 +246,11 @@ WORLDS = {
 #: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "writes ignore promises": ("conditional", 2, 500),
-    "reads ignore promises": ("conditional", 2, 1000),
+    "reads ignore promises": ("conditional", 8, 1000),
     "retries ignore the lineage": ("conditional", 18, 200),
-    "expiry without a tombstone": ("conditional", 40, 1000),
+    "expiry without a tombstone": ("conditional", 2, 1000),
     "expiry by the fastest clock": ("conditional", 143, 1000),
-    "fast store on one promise": ("conditional", 273, 2500),
+    "fast store on one promise": ("conditional", 159, 2500),
     "fast ballots ignore expiry": ("conditional", 3, 1000),
     "joins a running read": ("conditional-hot", 30, 1000),
     "joins a running ballot": ("conditional-hot", 53, 1000),

@@ -11,7 +11,8 @@ from functools import partial
 
 from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Store
 from holdfast.cp.registers import Read, Send, Verdict, Write
-from holdfast.nodes.guard import RECOVERING, Guard, GuardBook, unsettled
+from holdfast.nodes.guard import RECOVERING, Guard, unsettled
+from holdfast.nodes.guard_book import GuardBook
 from holdfast.repair.plan import Inspect, NodeState, Step, StepReply
 from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 

@@ -27,14 +27,14 @@ CONTROLS = {
     "one-node reads": (0, 50),
     "repeated tags": (20, 50),
     "voting blank node": (5, 100),
-    "no write-back": (28, 150),
-    "answers before the disk": (19, 300),
+    "no write-back": (47, 150),
+    "answers before the disk": (40, 300),
     "guard checked when connecting": (13, 1000),
     "epoch not raised": (376, 2500),
-    "collected before all nodes hold it": (97, 1500),
+    "collected before all nodes hold it": (80, 1500),
     "no floor": (18, 1500),
-    "floor not taken by repair": (553, 1500),
-    "vouching without asking": (352, 1500),
+    "floor not taken by repair": (188, 1500),
+    "vouching without asking": (371, 1500),
 }
 
 

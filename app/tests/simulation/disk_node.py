@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import replace
 
-from holdfast.cp.contract import GuardMismatch, NotDone, Register
+from holdfast.cp.contract import GuardMismatch, NotDone, Register, Store
 from holdfast.cp.registers import EMPTY
 from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING
 from holdfast.repair import verify_steps as steps
@@ -14,12 +15,20 @@ from holdfast.repair.verify_steps import Entry, Found
 from app.tests.simulation.nodes import SimNode
 
 UNVERIFIED = NotDone("unverified", True)
+FULL = NotDone("oom", True)
 
 
 class DiskNode(SimNode):
     def __init__(self, *arguments) -> None:
         super().__init__(*arguments)
         self.verified, self.reported = self.run_id, False
+        self.accepted_floor = None
+        #: The memory limit, and the most that it has held, in values.
+        self.capacity, self.peak = math.inf, 0
+
+    @property
+    def used(self) -> int:
+        return sum(held.value is not None for held in self.registers.values())
 
     @property
     def unverified(self) -> bool:
@@ -28,7 +37,9 @@ class DiskNode(SimNode):
 
     def execute(self, request, process):
         if isinstance(request, Inspect):
-            return replace(super().execute(request, process), unverified=self.unverified)
+            return replace(
+                super().execute(request, process), unverified=self.unverified, accepted_floor=self.accepted_floor
+            )
         if isinstance(request, SwapGuard):
             return self._move(request)
         if request.guard.must_be_verified and self.unverified and "only polls notice a restart" not in self._controls:
@@ -41,11 +52,18 @@ class DiskNode(SimNode):
             return NotDone("changed", True)
         return self._verify(request) or Found([])
 
+    def _register(self, ask):
+        stores = isinstance(ask.request, Store) and ask.request.register.value is not None
+        return FULL if stores and self.used >= self.capacity else super()._register(ask)
+
     def _move(self, move):
+        if "join epochs not recorded" in self._controls:
+            move = replace(move, new=replace(move.new, joined=()))
         before, reply = self.guard and self.guard.state, super()._move(move)
         if reply == Done():
             if move.new.state == RECOVERING or before == PROMOTED:
                 self._set("verified", self.run_id)
+                self._set("accepted_floor", None)
             if (before, move.new.state) == (RECOVERING, MEMBER):
                 self.reported = False
         return reply
@@ -53,9 +71,8 @@ class DiskNode(SimNode):
     def _verify(self, request):
         """Every Claim succeeds, because safety must not depend on the lease."""
         match request:
-            case steps.Mark(_, _, region_epoch, membership_epoch, trust):
-                self._set("guard", replace(self.guard, region_epoch=region_epoch, membership_epoch=membership_epoch))
-                self._set("verified", self.run_id if trust else self.verified)
+            case steps.Mark():
+                self._mark(request)
             case steps.ReportDamage():
                 self.reported = True
             case steps.ListKeys(_, _, cursor):
@@ -66,12 +83,34 @@ class DiskNode(SimNode):
             case steps.ReadEntries(_, keys, digests):
                 entries = [self._entry(key) for key in keys[: self._events.random.randint(1, 4)]]
                 return Found([self._digest(entry) for entry in entries] if digests else entries)
-            case steps.Overwrite(_, _, rows):
-                for row in rows:
-                    self._overwrite(*row)
+            case steps.Overwrite(_, _, rows, keep_room):
+                return self._overwrite_all(rows, keep_room and "no room is kept" not in self._controls)
             case steps.ResetFloor(_, _, floor, batch) if "own floor kept" not in self._controls:
                 self._set_collection((self._sound_floor(floor), batch if floor else self.collection[1], False))
         return None
+
+    def _mark(self, mark: steps.Mark) -> None:
+        epochs = {"region_epoch": mark.region_epoch, "membership_epoch": mark.membership_epoch}
+        self._set("guard", replace(self.guard, **epochs, joined=mark.joined or self.guard.joined))
+        self._set("verified", self.run_id if mark.trust else self.verified)
+        if mark.trust == steps.VERIFIED or "accepted nodes are believed" in self._controls:
+            self._set("accepted_floor", None)
+        elif mark.trust and self.accepted_floor is None:
+            self._set("accepted_floor", "" if self._damaged(self.collection[0]) else self.collection[0])
+
+    def _overwrite_all(self, rows, keep_room: bool):
+        skipped = []
+        for key, seen, new in rows:
+            grows = new.value and self.registers.get(key, EMPTY).value is None
+            if grows and keep_room and self.used > 0.9 * self.capacity:
+                skipped.append(key)
+                self._events.count("skipped for lack of room")
+            elif grows and self.used > 1.1 * self.capacity:
+                return FULL
+            else:
+                self._overwrite(key, seen, new)
+                self.peak = max(self.peak, self.used)
+        return Found(skipped)
 
     def _entry(self, key: str) -> Entry:
         held, promise = self.registers.get(key), self.promises.get(key, "")

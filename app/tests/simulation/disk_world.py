@@ -3,6 +3,7 @@
 DiskWorld checks the guarantee: a minority of nodes start with old or altered data, and the fallback never begins.
 RestartsWorld checks that verification does no harm: disks are intact, but any nodes restart, the fallback begins at any
 time, and one instance counts unverified nodes, as earlier releases do.
+ReplacedWorld adds lost servers that come back after their replacement, while some processes still have their address.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from unittest import mock
 
 from holdfast.cp.damage import is_possible, screened, tag_limit
 from holdfast.cp.registers import EMPTY, Verdict
+from holdfast.nodes.guard import MEMBER
 from holdfast.nodes.trust import Trust
 from holdfast.repair import verify
 from holdfast.repair.plan import NodeState
@@ -28,13 +30,14 @@ DAMAGE = ("reverted", "tail lost", "value flipped", "key flipped", "tag flipped"
 #: For each negative control: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "restarted nodes are trusted": ("disk", 0, 200),
-    "only polls notice a restart": ("disk", 79, 1000),
-    "the highest tag wins": ("disk", 8, 500),
-    "only tags are compared": ("disk", 9, 1000),
-    "missing keys not copied": ("disk", 5, 2000),
-    "own floor kept": ("disk", 0, 500),
-    "own promises kept": ("disk", 31, 1000),
-    "verified without raising the epoch": ("disk", 24, 3000),
+    "only polls notice a restart": ("disk", 102, 1000),
+    "the highest tag wins": ("disk", 18, 500),
+    "only tags are compared": ("disk", 23, 1000),
+    "missing keys not copied": ("disk", 2, 2000),
+    "own floor kept": ("disk", 12, 500),
+    "own promises kept": ("disk", 55, 1000),
+    "verified without raising the epoch": ("disk", 122, 3000),
+    "join epochs not recorded": ("disk-replaced", 1, 500),
 }
 
 
@@ -62,8 +65,10 @@ class WaryInstance(Instance):
     def _observe(self, node: str, unverified: bool, sent: float) -> None:
         self.trust = self.trust or Trust(self.fallback_after)
         self.trust.observe(node, unverified, sent, self.events.now)
-        available = [n for n in self.names if self.nodes[n].up and (self.name, n) not in self.network.cut]
-        self.book.distrust(self.trust.distrusted(self.names, available, self.events.now), self.trust.fallback)
+        self.book.distrust(self.trust.distrusted(self.names, self.available(), self.events.now), self.trust.fallback)
+
+    def available(self) -> list[str]:
+        return [n for n in self.names if self.nodes[n].up and (self.name, n) not in self.network.cut]
 
 
 class Verifier(Operator):
@@ -72,20 +77,31 @@ class Verifier(Operator):
     accepts = False
 
     def not_voting(self) -> list[str]:
-        top = max(node.guard.membership_epoch for node in self.nodes.values())
-        return [n.name for n in self.nodes.values() if not n.up or n.unverified or n.guard.membership_epoch < top]
+        epochs = {n: node.guard.membership_epoch for n, node in self.nodes.items() if node.guard}
+        top = max(epochs.values())
+        return [n for n, node in self.nodes.items() if not node.up or node.unverified or epochs.get(n, 0) < top]
 
     def _procedure(self):
         members = yield from verify.inspect_members(self.names, self.region)
-        if not members.can_verify:
-            if self.accepts and (yield from verify.accept(members)):
-                self.events.count("accepted")
-            return
-        yield from verify.level(members)
-        for target in members.unverified:
+        if (yield from verify.restore_quorum(members, self.accepts)):
+            self.events.count("accepted")
+        for target in members.unverified if members.can_verify else ():
             self._fresh += 1
             yield from verify.verify(target, members, f"{self.name}-{self._fresh}", self._progress)
             self.events.count("verified")
+
+
+class Repairer(Operator):
+    """Repairs only nodes that are not members, as playbooks do."""
+
+    overwrites = True
+
+    def _has_work(self) -> bool:
+        return not all(map(is_member, self.nodes.values()))
+
+
+def is_member(node: DiskNode) -> bool:
+    return node.guard is not None and node.guard.state == MEMBER
 
 
 def _without_raise(_target, members):
@@ -169,7 +185,7 @@ class DiskWorld(ConditionalWorld):
             tags = self.acknowledged[name]
             tags[request.key] = max(decision.register.tag, tags.get(request.key, ""))
         for node in self.nodes.values():
-            if node.up and not node.unverified and (flaw := self._flaw(node)):
+            if node.up and is_member(node) and not node.unverified and (flaw := self._flaw(node)):
                 self.result.problem = self.result.problem or f"{node.name} votes {flaw} at {self.events.now:.2f}"
 
     def _flaw(self, node: DiskNode) -> str:
@@ -202,5 +218,46 @@ class RestartsWorld(DiskWorld):
         return super()._check()
 
 
+class ReplacedWorld(RestartsWorld):
+    def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
+        super().__init__(seed, controls, trace)
+        self.repairer = Repairer(REGION, self.nodes, self.events, self.network, controls)
+        self.repairer.name = "repair-3"
+        self.instances[1].earlier_release, self.instances[1].fallback_after = False, self.random.choice((0, 20))
+        #: The processes of a zone that learns no new address until the faults end.
+        self.outdated = (self.instances[1], self.verifiers[1])
+        for process in self.outdated:
+            process.nodes = dict(self.nodes)
+
+    def _lose_disk(self) -> None:
+        """Replace a server, which either restarts or never stops."""
+        if not all(map(is_member, self.nodes.values())):
+            self.repairer.kill()
+            return
+        old = self.nodes[self.random.choice(self.names)]
+        self.events.fault("replaced", old.name)
+        new = self.nodes[old.name] = DiskNode(old.name, None, self.events, self.controls)
+        new._boot = old._boot + 1000  # for distinct run IDs
+        if old.up and self.random.random() < 0.5:
+            old.crash()
+            self.events.at(self.random.uniform(3, 120), old.start)
+
+    def _settle(self) -> None:
+        if self.instances[1].book.replaced():
+            self.events.count("old server recognized")
+        for process in self.outdated:
+            process.nodes = self.nodes
+        self.instances[1].restart()
+        super()._settle()
+        self.events.run(self.events.now + 200)
+
+    def _unfinished(self) -> str | None:
+        waiting = self.repairer.not_voting()
+        return f"not repaired in the end: {waiting}" if waiting else super()._unfinished()
+
+
+WORLDS = {"disk": DiskWorld, "disk-restarts": RestartsWorld, "disk-replaced": ReplacedWorld}
+
+
 def run(world: str, seed: int, controls: frozenset[str]) -> Result:
-    return {"disk": DiskWorld, "disk-restarts": RestartsWorld}[world](seed, controls).run()
+    return WORLDS[world](seed, controls).run()

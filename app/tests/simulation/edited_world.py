@@ -8,7 +8,7 @@ from app.tests.simulation.cp_instance import Instance
 from app.tests.simulation.cp_world import CpWorld, Result
 
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
-CONTROLS = {"nodes have no record of each other": (4, 50)}
+CONTROLS = {"nodes have no record of each other": (75, 300)}
 
 
 class EditedWorld(CpWorld):

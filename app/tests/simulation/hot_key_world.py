@@ -17,7 +17,8 @@ from greenlet import getcurrent, greenlet
 from holdfast.cp import queues, service
 from holdfast.cp.contract import Condition, GuardedRequest, Prepare, Query
 from holdfast.errors import NoQuorum, NotFound, OutcomeUnknown, PreconditionFailed
-from holdfast.nodes.guard import MEMBER, Guard, GuardBook
+from holdfast.nodes.guard import MEMBER, Guard
+from holdfast.nodes.guard_book import GuardBook
 
 from app.tests.simulation.events import Events
 from app.tests.simulation.nodes import SimNode

@@ -325,7 +325,8 @@ class SimNode:
             self.guard, self.collection = before, collection
 
         self._undo.append(undo)
-        self.guard = move.new
+        kept = before.joined if before and before.incarnation == move.new.incarnation else ()
+        self.guard = replace(move.new, joined=move.new.joined or kept)
         if move.batch is not None:
             self.collection = (*collection[:2], False)
         if move.new.state == RECOVERING:

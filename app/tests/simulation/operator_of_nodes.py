@@ -21,11 +21,13 @@ from holdfast.repair.plan import (
 from app.tests.simulation.events import Events, Network
 from app.tests.simulation.nodes import SimNode
 
-ROUND_TIMEOUT = 12.0
-
 
 class Operator:
     """Watches for non-voting nodes and repairs them. ``kill`` aborts a repair, but requests in flight still arrive."""
+
+    round_timeout = 12.0
+    #: Whether a target with data is overwritten, as by the real command. That needs a DiskNode.
+    overwrites = False
 
     def __init__(
         self, region: str, nodes: dict[str, SimNode], events: Events, network: Network, controls: frozenset[str]
@@ -84,6 +86,7 @@ class Operator:
                 self._progress,
                 raise_epoch="epoch not raised" not in self.controls,
                 take_floor="floor not taken by repair" not in self.controls,
+                overwrite=self.overwrites and not seen[target].empty,
             )
             yield from readmit(target, healed, self.names, self.region)
             self.finished += 1
@@ -132,4 +135,4 @@ class Operator:
 
         for index in range(len(requests)):
             send(index)
-        self.events.at(ROUND_TIMEOUT, finish)
+        self.events.at(self.round_timeout, finish)

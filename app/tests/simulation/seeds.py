@@ -3,16 +3,41 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from collections import Counter
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from tests.support import ROOT
+
 BATCH = 50
-#: The base number of busy seeds. Each simulation runs a fraction of this number, such as 60% for CP and 25% for AP. For
-#: a quick run during development, set SIMULATION_SEEDS=300.
+#: The scale of a run. Each simulation runs its own share of this many seeds, from 60% for CP down to 0.4% for expiry.
 WANTED = int(os.environ.get("SIMULATION_SEEDS", "2000"))
+#: From this scale on, a run is a long one: it starts at new seeds, and gives the costly simulations a larger share.
+LONG = WANTED >= 10_000
+
+
+def first_seed(long: bool) -> int:
+    """SIMULATION_FIRST_SEED if it is set. Otherwise 0, or for a long run a number from the commit's hash."""
+    if given := os.environ.get("SIMULATION_FIRST_SEED"):
+        return int(given)
+    if not long or not (ROOT / ".git").exists():
+        return 0
+    return int(subprocess.check_output(["git", "-c", "safe.directory=*", "rev-parse", "HEAD"], cwd=ROOT)[:10], 16)
+
+
+FIRST = first_seed(LONG)
+
+
+def seeds(count: int) -> range:
+    return range(FIRST, FIRST + count)
+
+
+def costly(short_share: float, long_share: float) -> int:
+    """The number of seeds for a simulation that is too slow for its full share in a short run."""
+    return max(8, int(WANTED * (long_share if LONG else short_share)))
 
 
 class Result(Protocol):
@@ -75,11 +100,11 @@ def _batch(run: Run, first: int, controls: frozenset[str]) -> Total:
 
 
 def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), limit: int = 1 << 30) -> Total:
-    """Run seeds from 0 until ``wanted`` were busy, ``limit`` have run, or one has failed."""
-    total = Total()
+    """Run seeds until ``wanted`` were busy, ``limit`` have run, or one has failed. Negative controls start at 0."""
+    total, first = Total(), 0 if controls else FIRST
     workers = os.cpu_count() or 1
     with ProcessPoolExecutor(workers) as pool:
-        starts: Iterator[int] = iter(range(0, limit, BATCH))
+        starts: Iterator[int] = iter(range(first, first + limit, BATCH))
         at_once = min(workers * 2, -(-wanted // BATCH))
         running = [pool.submit(_batch, run, next(starts), controls) for _ in range(at_once)]
         while running:
@@ -114,7 +139,10 @@ def find_violation(world: str, run: Run, control: str, known: int, limit: int) -
 
 
 def explain(world: str, total: Total, controls: frozenset[str] = frozenset()) -> str:
-    seed, problem = min(total.problems)
+    return failure(world, *min(total.problems), controls)
+
+
+def failure(world: str, seed: int, problem: str | None, controls: frozenset[str] = frozenset()) -> str:
     arguments = " ".join(f"'{c}'" for c in sorted(controls))
     command = f"PYTHONPATH=app/src python -m app.tests.simulation.replay {world} {seed} {arguments}"
     return f"seed {seed}: {problem}\nreplay with a trace: {command}"

@@ -8,7 +8,8 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.cp.contract import NotDone
-from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
+from holdfast.nodes.guard import MEMBER, Guard, recorded
+from holdfast.nodes.guard_book import GuardBook
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import SwapGuard
 

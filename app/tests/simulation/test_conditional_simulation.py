@@ -6,12 +6,12 @@ from functools import partial
 
 import pytest
 
-from app.tests.simulation import conditional_world, disk_world
+from app.tests.simulation import conditional_world, disk_world, restart_world
 from app.tests.simulation.conditional_scenes import SCENES, play
-from app.tests.simulation.seeds import WANTED, explain, find_violation, run_seeds
+from app.tests.simulation.seeds import costly, explain, find_violation, run_seeds
 
 #: The number of seeds per world. A short run needs few, because conditional_scenes.py covers the rare races.
-SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
+SEEDS = costly(0.0125, 0.25)
 #: Events that must occur more than once per ten seeds in every world. PER_WORLD adds events for individual worlds.
 EVERYWHERE = (
     *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
@@ -25,7 +25,7 @@ PER_WORLD = {
     "conditional-promoted": ("collection", "planned move", "failover", "restore", "ballot while unsettled"),
 }
 #: Each negative control, and the module that defines it and its world.
-CONTROLS = {control: module for module in (conditional_world, disk_world) for control in module.CONTROLS}
+CONTROLS = {control: module for module in (conditional_world, disk_world, restart_world) for control in module.CONTROLS}
 
 
 @pytest.mark.parametrize("world", PER_WORLD)

@@ -7,16 +7,16 @@ from collections import Counter
 import pytest
 
 from app.tests.simulation.expiry_world import CONTROLS, run
-from app.tests.simulation.seeds import WANTED, find_violation
+from app.tests.simulation.seeds import costly, failure, find_violation, seeds
 
-SEEDS = WANTED // 40 if WANTED >= 10_000 else 8
+SEEDS = costly(0.004, 0.025)
 
 
 def test_no_overwritten_value_reappears_and_every_expired_key_is_collected() -> None:
     seen: Counter[str] = Counter()
-    for seed in range(SEEDS):
+    for seed in seeds(SEEDS):
         result = run(seed, frozenset())
-        assert not result.problem, f"PYTHONPATH=app/src python -m app.tests.simulation.replay expiry {seed}"
+        assert not result.problem, failure("expiry", seed, result.problem)
         seen += result.seen
     for what in ("cp collection", "ap collection", "repair", "promotion", "recovery", "adoption", "failover", "replay"):
         assert seen[what] > SEEDS / 10, what

@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from app.tests.simulation.seeds import WANTED
+from app.tests.simulation.seeds import WANTED, failure, seeds
 from app.tests.simulation.switchover_world import CONTROLS, World
 
 SEEDS = max(300, WANTED // 10)
@@ -12,18 +12,18 @@ SEEDS = max(300, WANTED // 10)
 
 def test_at_most_one_region_serves_when_an_operator_interferes_with_a_switchover():
     outcomes = Counter()
-    for seed in range(SEEDS):
+    for seed in seeds(SEEDS):
         world = World(seed).run()
-        assert not world.problem, f"seed {seed}: {world.problem}"
+        assert not world.problem, failure("switchover", seed, world.problem)
         outcomes[world.promoted_by or ("reopened" if world.voters() else "closed")] += 1
     assert min(outcomes[name] for name in ("a worker", "the operator", "reopened")) > SEEDS / 100, outcomes
 
 
 def test_one_surviving_worker_commits_or_reopens_every_node():
-    for seed in range(SEEDS // 3):
+    for seed in seeds(SEEDS // 3):
         world = World(seed, connected=True).run()
-        assert not world.problem, f"seed {seed}"
-        assert world.promoted_by or world.voters() == world.names, f"seed {seed}"
+        assert not world.problem, failure("switchover-connected", seed, world.problem)
+        assert world.promoted_by or world.voters() == world.names, failure("switchover-connected", seed, "closed")
 
 
 @pytest.mark.parametrize("control", CONTROLS)

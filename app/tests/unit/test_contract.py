@@ -17,7 +17,7 @@ from holdfast.telemetry.metrics import Metrics
 
 PACKAGE = Path(cli.__file__).parent
 PURE = (
-    *("errors", "keys", "versions", "nodes/breaker", "nodes/guard"),
+    *("errors", "keys", "versions", "nodes/breaker", "nodes/guard", "nodes/guard_book", "nodes/joins", "nodes/voting"),
     *(
         "cp/contract",
         "cp/damage",

@@ -15,7 +15,8 @@ from holdfast.cp import service
 from holdfast.cp.contract import NotDone, Query, Receiver, Reply, Request
 from holdfast.cp.registers import EMPTY
 from holdfast.errors import OutcomeUnknown
-from holdfast.nodes.guard import MEMBER, Guard, GuardBook
+from holdfast.nodes.guard import MEMBER, Guard
+from holdfast.nodes.guard_book import GuardBook
 
 NAMES = ("a", "b", "c")
 

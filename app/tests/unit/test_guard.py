@@ -8,12 +8,12 @@ from holdfast.nodes.guard import (
     PROMOTED,
     RECOVERING,
     Guard,
-    GuardBook,
     membership_mismatch,
     recorded,
     recorded_by,
     replica_of_another,
 )
+from holdfast.nodes.guard_book import GuardBook
 
 NODES = ("a", "b", "c")
 

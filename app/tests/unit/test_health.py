@@ -128,7 +128,7 @@ def test_a_node_behind_on_the_membership_epoch_is_reported_as_not_voting() -> No
     assert behind.guard
     ahead = {n: replace(s, guard=replace(s.guard, membership_epoch=2)) for n, s in WEST.items() if s.guard}
     _summary, by_code = diagnose_west(ahead | {"a": behind}, EAST)
-    assert "membership epoch 1" in by_code["NodeNotVoting a"].what
+    assert "membership epoch" in by_code["NodeNotVoting a"].what
 
 
 def test_a_lost_quorum_suggests_the_fix_for_the_first_lost_node() -> None:

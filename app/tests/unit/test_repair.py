@@ -40,7 +40,7 @@ from holdfast.repair.plan import (
     raise_interrupted,
     valid,
 )
-from holdfast.repair.reconcile import reconcile_healed, repair_floors
+from holdfast.repair.reconcile import repair_floors
 from holdfast.repair.sync import sync_voters
 
 NAMES = ("a", "b", "c")
@@ -410,11 +410,16 @@ def test_one_server_under_two_names_is_not_repaired() -> None:
 
 
 @pytest.mark.parametrize("lost", ["b", "c"], ids=["source", "target"])
-def test_a_repaired_node_is_not_checked_for_damage_after_a_node_fails(lost: str) -> None:
-    nodes = Nodes(guard("a"), guard("b"), None)
-    healed = nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
-    nodes.away = {lost}
-    assert refusal(nodes, reconcile_healed(healed, NAMES, frozenset(), quiet), "^c:") is Code.UNREACHABLE
+def test_a_node_is_not_overwritten_after_a_node_fails(lost: str) -> None:
+    class Failing(Nodes):
+        def answer(self, node: str, step: Step) -> StepReply:
+            self.away = {lost} if self.guards["b"].joined else set()
+            return super().answer(node, step)
+
+    nodes = Failing(guard("a"), guard("b"), None)
+    with pytest.raises(Stopped, match=r"^c:") as stopped:
+        nodes.drive(heal("c", NAMES, "lab", "fresh", quiet, overwrite=True))
+    assert stopped.value.code is Code.UNREACHABLE
 
 
 def test_a_damaged_floor_that_cannot_be_replaced_fails_the_repair() -> None:

@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from holdfast.cp.contract import Register, Reply
 from holdfast.cp.registers import Read, Verdict
-from holdfast.nodes.guard import FENCED, MEMBER, Guard, GuardBook
+from holdfast.nodes.guard import FENCED, MEMBER, Guard
+from holdfast.nodes.guard_book import GuardBook
 from holdfast.nodes.trust import FALLBACK_SEC, Trust
 
 NODES = ("a", "b", "c")

@@ -5,8 +5,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.nodes.guard import MEMBER
 from holdfast.nodes.status import majority
-from holdfast.region.status_json import RegionStatus
+from holdfast.region.status_json import RegionStatus, load_votes
 
 from ..refusal import Refusal
 from ..region.layout import Edge, Regions
@@ -35,16 +36,14 @@ def _problems(edge: Edge, report: Record | None) -> list[str]:
     if not report or not (status := _status(report)):
         return [f"{host} does not report its status"]
     problems = ["a change of zones is unfinished"] if status.get("changing") else []
+    votes = load_votes(status)
     for name, node in status["nodes"].items():
         if not node["reachable"]:
             problems.append(f"{host} cannot reach {name}")
-        elif (node["role"], node["state"]) != ("primary", "member") or node.get("problem"):
+        elif name not in votes.voters:
+            problems += votes.explain([name])
+        elif node["state"] != MEMBER or node.get("problem"):  # a promoted region needs all its nodes for reads
             problems.append(f"{name} is not a healthy voting member")
-        elif status["peers"] and not node["confirmed"]:
-            # without a second region, a restarted node needs no confirmation
-            problems.append(f"{name} has restarted and is not confirmed yet")
-        elif node.get("awaits_verification"):
-            problems.append(f"{name} has restarted and its data is not verified yet")
     for answer in report["edges"]:
         if answer.get("status") != 200 or str(answer.get("json", {}).get("zone")) != str(edge["zone"]):
             problems.append(f"{answer['item']} is not served by its own zone, {edge['zone']}")

@@ -6,8 +6,8 @@ Each filter returns one line per problem, and none if the run may continue.
 import re
 from collections.abc import Sequence
 
-from holdfast.nodes.guard import VOTING
-from holdfast.region.status_json import NodeStatus, RegionStatus
+from holdfast.nodes.voting import WhyNot
+from holdfast.region.status_json import NodeStatus, RegionStatus, load_votes
 
 from ..results import Result, stdout_json
 
@@ -15,7 +15,8 @@ from ..results import Result, stdout_json
 def node_problems(result: Result, names: Sequence[str]) -> list[str]:
     """The nodes that are not back in service, according to `holdfast region status`.
 
-    Only an active region's nodes must vote. They need confirmation after a restart only if there is a second region.
+    Only an active region's nodes must vote. They may still await verification, which can take long: the check
+    before the next outage waits for it.
     """
     status: RegionStatus | None = stdout_json(result)
     problems = []
@@ -26,10 +27,8 @@ def node_problems(result: Result, names: Sequence[str]) -> list[str]:
         elif node["role"] == "replica":
             if node["link"] != "up":
                 problems.append(f"{name} is still syncing from its primary")
-        elif status.get("serving_epoch") and not (
-            node["state"] in VOTING and (not status["peers"] or node["confirmed"])
-        ):
-            problems.append(f"{name} does not vote yet")
+        elif status.get("serving_epoch") and (votes := load_votes(status)).why_not.get(name) != WhyNot.UNVERIFIED:
+            problems += votes.explain([name])
     return problems
 
 

@@ -13,7 +13,7 @@ from holdfast.nodes.status import majority
 from holdfast.nodes.switch import latest
 from holdfast.region.auto import BLOCKED, PAUSED, AutoStatus
 from holdfast.region.lease import ARMED, LEASE_SEC
-from holdfast.region.status_json import NodeStatus, RegionStatus
+from holdfast.region.status_json import NodeStatus, RegionStatus, load_votes
 
 from ..region.layout import Regions
 
@@ -62,19 +62,8 @@ class Outage:
         return host in self.parts or f"{host}/{service}" in self.parts
 
 
-def _votes(node: NodeStatus) -> bool:
+def _is_active(node: NodeStatus) -> bool:
     return node.get("role") == "primary" and node.get("state") in VOTING
-
-
-def _voters(status: RegionStatus) -> set[str]:
-    """A restarted node needs confirmation only if there is a second region."""
-    return {
-        name
-        for name, node in status["nodes"].items()
-        if _votes(node)
-        and node["region_epoch"] == status["serving_epoch"]
-        and (node["confirmed"] or not status["peers"])
-    }
 
 
 class Deployment:
@@ -97,7 +86,7 @@ class Deployment:
             yield from self._edges(outage)
             yield from self._leases(outage)
             yield from self._failover(outage)
-        elif self.armed and any(_votes(peer) for status in self.statuses for peer in status["peers"].values()):
+        elif self.armed and any(_is_active(peer) for status in self.statuses for peer in status["peers"].values()):
             yield Finding(
                 "the active region might have no source of leases: it is armed, and none of its hosts reports", HEALTH
             )
@@ -108,15 +97,19 @@ class Deployment:
 
     def _quorum(self, outage: Outage) -> Iterator[Finding]:
         stopped, total = self._stopped_nodes(outage, active=True), len(self.regions[self.active]["nodes"])
-        seen = {host: _voters(report["status"]) for host, report in self.zones.items()}
-        left = max((len(voters - stopped) for host, voters in seen.items() if not outage.stops(host)), default=0)
-        if left < majority(total) and any(voters & stopped for voters in seen.values()):
-            fix = (
-                HEALTH
-                if total - len(stopped) >= majority(total)
-                else "Make the other region active first, with dr_failback"
-            )
-            yield Finding(f"{self.active} would have no quorum: {left} of its {total} nodes would vote", fix)
+        seen = {host: load_votes(report["status"]) for host, report in self.zones.items()}
+        staying = [votes for host, votes in seen.items() if not outage.stops(host)]
+        stops_a_voter = any(votes.voters.keys() & stopped for votes in seen.values())
+        if not stops_a_voter or any(votes.may_stop(stopped) for votes in staying):
+            return
+        left = max((len(votes.voters.keys() - stopped) for votes in staying), default=0)
+        reasons = sorted({reason for votes in staying for reason in votes.explain(votes.why_not.keys() - stopped)})
+        yield Finding(
+            "; ".join([f"{self.active} would have no quorum: {left} of its {total} nodes would vote", *reasons]),
+            HEALTH
+            if total - len(stopped) >= majority(total)
+            else "Make the other region active first, with dr_failback",
+        )
 
     def _edges(self, outage: Outage) -> Iterator[Finding]:
         region = self.regions[self.active]

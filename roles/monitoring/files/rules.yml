@@ -266,7 +266,7 @@ groups:
         labels: {severity: warning, part_of: holdfast}
         annotations:
           summary: "{{ $labels.node }} in {{ $labels.region }} has not been verified since it started, or for a day."
-          notice: "None yet. The node is either out of the CP quorum, or votes with data that nothing has checked."
+          notice: "None yet. The node votes with data that nothing has checked."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeNotVerified.md
       - alert: NodeMemoryNearlyFull

@@ -23,6 +23,7 @@ import os
 import socket
 import struct
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -37,13 +38,14 @@ ARGUMENT_SPEC = {
     "name_servers": {"type": "list", "elements": "dict", "required": True},  # name, address and optionally port
 }
 COMMAND_SECONDS, HTTP_SECONDS, DNS_SECONDS, DNS_ATTEMPTS = 30, 5, 1, 3
+VERIFICATION_STARTS_SECONDS, VERIFICATION_SECONDS = 5, 3600
 TYPE_TXT, CLASS_IN, RCODE_MASK = 16, 1, 0xF
 
 
-def output(*argv: str) -> str:
+def output(*argv: str, seconds: float = COMMAND_SECONDS) -> str:
     try:
         return subprocess.run(
-            argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=COMMAND_SECONDS
+            argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=seconds
         ).stdout.strip()
     except (OSError, subprocess.TimeoutExpired):
         return ""
@@ -54,6 +56,15 @@ def region(command: str) -> dict[str, Any]:
         return dict(json.loads(output("holdfast", "region", command)))
     except ValueError:
         return {}
+
+
+def status_after_verification() -> dict[str, Any]:
+    """The region's status, after any verification that is running or about to. Its node will soon vote again."""
+    status, deadline = region("status"), time.monotonic() + VERIFICATION_STARTS_SECONDS
+    while time.monotonic() < deadline and any(n.get("awaits_verification") for n in status.get("nodes", {}).values()):
+        output("holdfast", "repair", "--all", "--check", seconds=VERIFICATION_SECONDS)  # waits while one is running
+        status = region("status")
+    return status
 
 
 def switch(node: str) -> str:
@@ -97,10 +108,11 @@ def probe(
         edges = {mode: pool.submit(serves, url, zone) for mode, url in zip(("cp", "ap"), urls, strict=False)}
         servers = {server["name"]: pool.submit(answers, server, domain) for server in name_servers if domain}
         switches = pool.map(switch, nodes)
-        status, auto = pool.map(region, ("status", "auto")) if nodes or urls else ({}, {})
+        auto = pool.submit(region, "auto") if nodes or urls else None
+        status = status_after_verification() if auto else {}
         return {
             "status": status if "nodes" in status else {},
-            "auto": auto,
+            "auto": auto.result() if auto else {},
             "switches": list(switches),
             "modes": [mode for mode, ready in edges.items() if ready.result()],
             "name_servers": {name: answered.result() for name, answered in servers.items()},

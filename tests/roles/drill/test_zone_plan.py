@@ -8,7 +8,14 @@ from holdfast_ops.drill.zone import drill_zone_plan
 
 from tests.support.service.statuses import primary
 
-VOTER = {"reachable": True, "role": "primary", "state": "member", "confirmed": True}
+VOTER = {
+    "reachable": True,
+    "role": "primary",
+    "state": "member",
+    "confirmed": True,
+    "region": "east",
+    "region_epoch": 1,
+}
 HOSTS = {"east": ["e1", "e2", "e3"], "west": ["w1"]}
 EDGES = {
     region: [{"zone": int(host[1]), "host": host, "address": host} for host in hosts] for region, hosts in HOSTS.items()
@@ -21,7 +28,11 @@ REGIONS = {
 
 def report(host, active="east", node=VOTER, answers=None, rc=0, **more):
     region = "east" if host in HOSTS["east"] else "west"
-    status = {"region": region, "serving_epoch": int(region == active), "nodes": {"db_g1": VOTER, "db_g3": node}}
+    status = {
+        "region": region,
+        "serving_epoch": int(region == active),
+        "nodes": {"db_g1": VOTER, "db_g2": VOTER, "db_g3": node},
+    }
     status |= {"peers": {"db_g1": {}}} | more
     edges = [
         {"item": f"https://{host}:{port}", "status": 200, "json": {"zone": answers or host[1]}} for port in (5001, 5002)
@@ -56,10 +67,10 @@ def test_a_restarted_node_needs_no_confirmation_without_a_second_region():
         ({"w1": report("w1", "west")}, "2"),
         ({"e2": None}, "e2"),
         ({"e2": report("e2", rc=1)}, "e2"),
-        ({"e2": report("e2", node={"reachable": False})}, "db_g3"),
+        ({"e2": report("e2", node={"reachable": False, "reason": "connect"})}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"state": "promoted"})}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"confirmed": False})}, "db_g3"),
-        ({"e2": report("e2", node=dump(primary("db_g3", verified="an older run")))}, "db_g3"),
+        ({"e2": report("e2", node=dump(primary("db_g3", "east", verified="an older run")))}, "db_g3"),
         ({"e2": report("e2", node=VOTER | {"problem": "disk"})}, "db_g3"),
         ({"e2": report("e2", answers="1")}, "e2:5001"),
         ({"e2": report("e2", changing=["db_g4"])}, "change"),

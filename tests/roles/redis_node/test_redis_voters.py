@@ -7,10 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
-from holdfast.nodes.guard import VOTING
-from holdfast.nodes.status import majority
+from holdfast.nodes.guard import Guard
+from holdfast.nodes.status import Status
+from holdfast_ops.hosts import restart
 
-from tests.support import ROOT, redis_tasks
+from tests.support import redis_tasks
 from tests.support.containers import redis_cli
 from tests.support.plays import run_play
 from tests.support.role_modules import load_file
@@ -22,16 +23,17 @@ NODES = ("db_g1", "db_g2", "db_g3")
 EARLIER = "e" * 40
 
 
-def node(name, state="member", epoch=1, membership=1, confirmed="run", region="east"):
-    return MODULE.Said(state, region, name, str(epoch), str(membership), confirmed, "run")
+def node(name, state="member", epoch=1, membership=1, confirmed="run", region="east", verified="run"):
+    guard = Guard(state, region, name, epoch, membership, "x")
+    return Status(True, guard=guard, run_id="run", confirmed=confirmed, verified=verified)
 
 
 def check_restart(target="db_g1", confirmed=True, nodes=NODES, **others):
     """Check whether ``target`` may restart. Every node is a confirmed member, unless ``others`` overrides it."""
     states = {name: node(name) for name in nodes}
     for name, one in others.items():
-        states[name] = one if one is None or isinstance(one, MODULE.Said) else node(name, **one)
-    return MODULE.judge(target, states, confirmed, VOTING, majority(len(states)))
+        states[name] = node(name, **one) if isinstance(one, dict) else one or Status(False)
+    return restart.judge(target, states, not confirmed)
 
 
 def test_two_confirmed_members_of_three_are_enough():
@@ -42,19 +44,19 @@ def test_two_confirmed_members_of_three_are_enough():
     ("other", "reason"),
     [
         (None, "db_g2 is unreachable"),
-        ({"state": "recovering"}, "db_g2 does not vote: it is recovering"),
-        ({"confirmed": "earlier"}, "db_g2 has restarted and is not confirmed yet"),
-        ({"epoch": 0, "state": "fenced"}, "db_g2 does not vote: it is fenced"),
-        ({"epoch": 0}, "db_g2 is at region epoch 0, the others at 1"),
-        ({"membership": 2}, "db_g2 is at membership epoch 2, unlike the others"),
-        ({"region": "west"}, "db_g2 identifies as db_g2 of region west"),
-        (MODULE.Said("member", "east", "db_g9", "1", "1", "run", "run"), "db_g2 identifies as db_g9 of region east"),
-        (MODULE.Said("", "", "", "", "", "", "run"), "db_g2 has no guard"),
+        ({"state": "recovering"}, "db_g2 is recovering"),
+        ({"confirmed": "earlier"}, "db_g2 has restarted and is not confirmed"),
+        ({"verified": "earlier"}, "db_g2 has restarted and is not verified"),
+        ({"epoch": 0, "state": "fenced"}, "db_g2 is fenced"),
+        ({"epoch": 0}, "db_g2 is at another"),
+        ({"membership": 2}, "db_g2 is at another"),
+        ({"region": "west"}, "db_g2 has the data of another"),
+        (node("db_g9"), "db_g2 has the data of another"),
+        (Status(True), "db_g2 has no guard"),
     ],
 )
 def test_a_peer_that_does_not_vote_blocks_the_restart(other, reason):
-    output = check_restart(db_g2=other).why
-    assert reason in output or (other == {"membership": 2} and "membership epoch" in output), output
+    assert reason in check_restart(db_g2=other).why
 
 
 def test_a_non_voting_node_may_restart():
@@ -82,7 +84,7 @@ def test_promoted_nodes_vote():
 @pytest.mark.parametrize(
     "states",
     [
-        dict.fromkeys(NODES, MODULE.Said("", "", "", "", "", "", "run")),
+        dict.fromkeys(NODES, Status(True)),
         {name: {"state": "fenced", "epoch": 2} for name in NODES},
         {"db_g1": {}, "db_g2": {"state": "recovering"}, "db_g3": {"state": "recovering"}},
         {"db_g3": {"state": "fenced", "epoch": 2}},
@@ -98,7 +100,7 @@ def test_five_nodes_allow_a_restart_with_one_other_node_down_but_not_two():
     five = (*NODES, "db_g4", "db_g5")
     assert check_restart(nodes=five, db_g5={"state": "recovering"}).why == ""
     output = check_restart(nodes=five, db_g5={"state": "recovering"}, db_g4=None).why
-    assert output == "db_g4 is unreachable; db_g5 does not vote: it is recovering"
+    assert output.startswith("db_g4 is unreachable; db_g5 is recovering")
 
 
 @pytest.fixture
@@ -135,30 +137,21 @@ def nodes(tmp_path, monkeypatch):
 
 
 def run(nodes, seconds=0.0):
-    """Run the module as a subprocess, as Ansible does."""
-    given = {
-        "node": "db_g1",
-        "others": [entry for name, (_, entry) in nodes.items() if name != "db_g1"],
-        "confirmed": True,
-        "seconds": seconds,
-        "voting_states": VOTING,
-        "majority": 2,
-    }
-    command = [ROOT / ".venv/bin/python", ROOT / "roles/redis_node/library/redis_node_voters.py"]
-    text = json.dumps({"ANSIBLE_MODULE_ARGS": given})
-    return json.loads(subprocess.run(command, input=text, capture_output=True, text=True, timeout=60).stdout)
+    others = [entry for name, (_, entry) in nodes.items() if name != "db_g1"]
+    return restart.await_restart(
+        "db_g1", lambda: restart.parse(MODULE.read_guards("db_g1", others)), lambda: True, False, seconds
+    )
 
 
 def test_the_module_queries_real_peers_through_the_target_node(nodes):
-    assert sorted(run(nodes)["voting"]) == ["db_g2", "db_g3"]
+    assert sorted(run(nodes).voting) == ["db_g2", "db_g3"]
     client = nodes["db_g2"][0]
     client.hset("holdfast:guard", "confirmed", EARLIER)
-    failed = run(nodes)
-    assert failed["failed"] and "db_g1 was not restarted" in failed["msg"] and "not confirmed" in failed["msg"]
+    assert "not confirmed" in run(nodes).why
     client.delete("holdfast:guard")
-    assert "db_g2 has no guard" in run(nodes)["msg"]
+    assert "db_g2 has no guard" in run(nodes).why
     client.shutdown(nosave=True)
-    assert "db_g2 is unreachable" in run(nodes)["msg"]
+    assert "db_g2 is unreachable" in run(nodes).why
 
 
 def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
@@ -168,7 +161,7 @@ def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
     later = subprocess.Popen(
         ["sh", "-c", f"sleep 1.5; redis-cli -p {nodes['db_g2'][1]['port']} hset holdfast:guard confirmed {right}"]
     )
-    assert sorted(run(nodes, seconds=20.0)["voting"]) == ["db_g2", "db_g3"]
+    assert sorted(run(nodes, seconds=20.0).voting) == ["db_g2", "db_g3"]
     assert later.wait() == 0
 
 
@@ -177,7 +170,7 @@ def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs
     client = nodes["db_g2"][0]
     run_id = client.info("server")["run_id"]
     client.hset("holdfast:guard", "verified", EARLIER)
-    assert sorted(run(nodes)["voting"]) == ["db_g2", "db_g3"]
+    assert "not verified" in run(nodes).why
     client.hset("holdfast:guard", "verifier", f"{run_id} someone {10**14}")
     with ThreadPoolExecutor(1) as pool:
         result = pool.submit(run, nodes, 1.0)
@@ -187,7 +180,7 @@ def test_the_module_outwaits_a_running_verification_but_not_one_that_nobody_runs
         )
         waited = not result.done()
         client.pipeline().hset("holdfast:guard", "verified", run_id).hdel("holdfast:guard", "verifier").execute()
-    assert waited and sorted(result.result()["voting"]) == ["db_g2", "db_g3"]
+    assert waited and sorted(result.result().voting) == ["db_g2", "db_g3"]
 
 
 def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
@@ -210,7 +203,12 @@ def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, t
     assert code == 0, output
     nodes["db_g3"][0].hset("holdfast:guard", "state", "recovering")
     code, output = start()
-    assert code != 0 and "db_g1 was not restarted" in output and "db_g3 does not vote: it is recovering" in output, (
-        output
-    )
+    assert code != 0 and "db_g1 was not restarted" in output and "db_g3 is recovering" in output, output
     assert start(running="")[0] == 0
+
+    nodes["db_g3"][0].hset("holdfast:guard", mapping={"state": "member", "verified": EARLIER})
+    printed = {"awaits_verification": True}
+    Stub(tmp_path / "bin/holdfast", {"region status": lambda _: json.dumps({"nodes": {"db_g3": printed}})})
+    assert "db_g3 has restarted and is not verified" in start()[1]
+    printed.clear()  # as after a rollback to a release that verifies nothing
+    assert start()[0] == 0

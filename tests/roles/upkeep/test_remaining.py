@@ -33,12 +33,14 @@ def judge(outage, down="", *, armed=False, east=EAST, west=ONE_HOST, edges=EAST,
             "reachable": True,
             "role": "primary" if hosts == east else "replica",
             "state": "member",
+            "region": "east",
             "region_epoch": 1,
         }
         return {
-            f"db_g{n}": node | {"confirmed": works(host, "confirmation")}
+            f"db_g{n}": node
+            | {"confirmed": works(host, "confirmation"), "awaits_verification": not works(host, "verification")}
             if works(host, "node")
-            else {"reachable": False}
+            else {"reachable": False, "reason": "connect"}
             for n, host in enumerate(hosts)
         }
 
@@ -72,6 +74,7 @@ def judge(outage, down="", *, armed=False, east=EAST, west=ONE_HOST, edges=EAST,
     [
         ("a1", "b1", {}, "quorum"),
         ("a1", "b1/confirmation", {}, "quorum"),
+        ("a1", "b1/verification", {}, "db_g1"),
         ("a1", "", {"east": ("a1",) * 3, "edges": ["a1"]}, "dr_failback"),
         ("a1", "b1/edge c1/edge", {}, "edge"),
         ("a1", "b1/ap c1/ap", {}, "AP"),
@@ -96,6 +99,7 @@ def test_the_last_one_that_works_is_not_taken_down(outage, down, layout, lacking
     ("outage", "down", "layout"),
     [
         ("a1", "b1/edge", {}),
+        ("a1", "a1/verification", {}),
         ("a1", "b1/confirmation", {"west": ()}),
         ("a1", "a1/node a1/edge a1/dns b1 c1/edge o1", {"name_servers": ["a1", "o1"]}),
         ("a1/edge b1/edge", "", {}),

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from ..nodes.guard import FENCED, RECOVERING, VOTING, Guard
+from ..nodes.guard import Guard
 from ..nodes.status import Status, majority
+from ..nodes.voting import EXPLANATIONS, Votes, WhyNot, polled_votes
 from ..region.opening import TWO_REGIONS, UNCONFIRMED, history, promotion_begun, why_closed
 from ..region.switchover import too_late
 from .codes import CODES
@@ -74,19 +74,11 @@ class RegionView:
         """Whether all nodes and their hosts are unreachable."""
         return self.silent and all(self.probes.get(n, SILENT) in (SILENT, CUT) for n in self.nodes)
 
-    def guard(self, node: str) -> Guard | None:
-        """The node's own guard, or None if it has none or has not been confirmed since its last restart."""
-        status = self.nodes[node]
-        return status.own_guard(self.name, node) if self.alone or status.is_confirmed else None
+    def votes(self) -> Votes:
+        return polled_votes(self.name, self.nodes, self.alone)
 
-    def voters(self) -> dict[str, Guard]:
-        """The largest group of voting nodes that agree on the region and membership epochs."""
-        guards = {n: g for n in self.nodes if (g := self.guard(n)) is not None and g.state in VOTING}
-        verified = {n: g for n, g in guards.items() if not self.nodes[n].awaits_verification}
-        guards = verified if len(verified) >= majority(len(self.nodes)) else guards
-        pairs = Counter((g.region_epoch, g.membership_epoch) for g in guards.values())
-        most = max(pairs, key=lambda pair: (pairs[pair], pair), default=None)
-        return {n: g for n, g in guards.items() if (g.region_epoch, g.membership_epoch) == most}
+    def voters(self) -> Mapping[str, Guard]:
+        return self.votes().voters
 
     @property
     def epoch(self) -> int:
@@ -274,24 +266,21 @@ def _rejects_writes(side: RegionView, node: str) -> Finding:
 def _not_voting_reason(side: RegionView, node: str) -> tuple[str, str]:
     """Return why a reachable node cannot vote, and the fix."""
     status, repair = side.nodes[node], f"holdfast repair {node}"
-    guard = status.guard
     if status.fault or status.reason:
         return f"it is {status.fault or status.reason}", f"{side.on(node)}docker logs --tail 20 {node}"
-    if guard is None:
-        return "it is empty, or its guard is unreadable", f"holdfast bootstrap; {repair}"
-    if status.role == "replica" or guard.region != side.name or guard.node != node:
-        fix = RESTORE.replace(HERE, HOST_AT.format(side.hosts[node])).format(node)
-        return f"it is a replica or a clone of {guard.node} in {guard.region}", fix
-    if guard.state == RECOVERING:
-        return "its data is lost or cannot be trusted", repair
-    if guard.state == FENCED:
-        return f"it was fenced at region epoch {guard.region_epoch}", "holdfast region status"
-    if status.awaits_verification and side.guard(node) is not None:
-        return "it restarted, and a replicator has yet to verify its data", f"if this persists: {repair} --suspect"
-    if not status.is_confirmed:
-        fix = f"holdfast region confirm --epoch {guard.region_epoch} --confirm {side}"
-        return "it restarted and awaits confirmation, which normally takes seconds", f"if this persists: {fix}"
-    return f"its membership epoch {guard.membership_epoch} is behind that of the other nodes", repair
+    restore = RESTORE.replace(HERE, HOST_AT.format(side.hosts[node])).format(node)
+    epoch = status.guard.region_epoch if status.guard else 0
+    fixes = {
+        WhyNot.NO_GUARD: f"holdfast bootstrap; {repair}",
+        WhyNot.REPLICA: restore,
+        WhyNot.FOREIGN: restore,
+        WhyNot.FENCED: "holdfast region status",
+        WhyNot.REPLACED: f"finish replace_host, or if {side.hosts[node]} is the right host: {repair} --suspect",
+        WhyNot.UNCONFIRMED: f"if this persists: holdfast region confirm --epoch {epoch} --confirm {side}",
+        WhyNot.UNVERIFIED: f"if this persists: {repair}",
+    }
+    why = side.votes().why_not[node]
+    return f"it {EXPLANATIONS[why]}", fixes.get(why, repair)
 
 
 def _is_replicating(status: Status) -> bool:

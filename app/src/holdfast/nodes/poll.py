@@ -47,6 +47,8 @@ _FIELDS = (
     "horizon_ms",
     "verified",
     "damaged",
+    "joined",
+    "verifier",
 )
 _FULL: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -232,7 +234,7 @@ def _status(
         reason,
         "replica" if replica else "primary",
         info_fields.get("master_link_status", "down") if replica else "-",
-        Guard.from_fields([*fields[:6], fields[16]]),
+        Guard.from_fields([*fields[:6], fields[16], fields[23]]),
         info_fields.get("run_id", ""),
         fields[6],
         fields[7],
@@ -258,6 +260,7 @@ def _status(
         no_lease=_period(fields[19]),
         verified=fields[21],
         damaged=bool(fields[22]),
+        verifier=fields[24],
     )
 
 

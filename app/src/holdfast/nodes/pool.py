@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from .. import ticks
 from ..settings import Settings
@@ -20,10 +20,12 @@ from . import scripts
 from .breaker import Breaker, State
 from .command import Answer, Command, Done, Failed, plain_command, script_command
 from .group import Grouper
-from .guard import VOTING, Guard, GuardBook, recorded, replica_of_another
+from .guard import VOTING, Guard, recorded, replica_of_another
+from .guard_book import GuardBook
 from .links import TIMED_OUT, Call, Links, gather
 from .scripts import Script
-from .trust import Trust
+from .trust import SLOW_SHARE, Trust, preferred
+from .voting import counts_as_confirmed
 
 #: How often the monitor wakes between polls while a breaker is open or forced, or another worker may force one.
 BUSY_SEC = 0.1
@@ -40,6 +42,21 @@ class Refused:
     """The node's guard differs from the expected one. ``guard`` is the actual guard, if any."""
 
     guard: Guard | None
+
+
+class _Poll(NamedTuple):
+    """The reply of guard_read.lua. Flags are 0 or 1."""
+
+    guard: list[bytes]
+    run_id: bytes
+    confirmed_run_id: bytes
+    full: int
+    failover_off: int
+    no_lease: int  # workers have reported having no witness lease
+    unverified: int
+    verified_ms: int  # its last verification or comparison, or 0
+    damaged: int
+    free_bytes: int  # below maxmemory, or -1 without a limit
 
 
 #: The result of a guarded script: its reply without the leading OK, a guard refusal, or a failure.
@@ -145,7 +162,7 @@ class Nodes:
         metrics.per_node(
             "node_voting",
             "1 if this instance counts the node as a voter.",
-            lambda: {n: float(self.guards.usable(n) is not None) for n in self.guards.members()},
+            lambda: {n: float(self._votes(n)) for n in self.guards.members()},
         )
         metrics.per_node(
             "node_damaged",
@@ -157,6 +174,10 @@ class Nodes:
             "When the node's CP data was last compared with a quorum of its peers; 0 if not since it started.",
             lambda: {n: self.verified_at[n] for n in self.guards.members()},
         )
+
+    def _votes(self, node: str) -> bool:
+        """Whether the node votes, and its region has not been superseded."""
+        return node in self.guards.votes().voters and self.guards.usable(node) is not None
 
     def start(self) -> None:
         """Start the links and the monitor, and wait up to one network timeout for the first poll of every node."""
@@ -327,6 +348,15 @@ class Nodes:
         fresh = 2 * ticks.PERIOD_SEC + self._settings.network_timeout_sec
         return self.breakers[node].allows() and node not in self._silent and self.checked_age(node) < fresh
 
+    def available(self) -> list[str]:
+        """The members from which this process must form its quorums, whatever their epoch and verification."""
+        book, members = self.guards, self.guards.members()
+        answering = [n for n in members if self.answering(n) and book.is_ours(n, book.known(n))]
+        if self._settings.mode != "cp":
+            return answering
+        slow = [n for n in answering if self.poll_sec[n] > self._settings.network_timeout_sec * SLOW_SHARE]
+        return preferred(members, answering, {*slow, *self.short_of_memory()})
+
     def short_of_memory(self) -> list[str]:
         """The full nodes, and those that are just below their limit and have recently refused a write."""
         since = time.monotonic() - REFUSED_SEC
@@ -347,8 +377,8 @@ class Nodes:
     def guard_state(self, node: str) -> str:
         """Return the node's guard state in one word.
 
-        One of: member, promoted, recovering, fenced, left, replica, unconfirmed, none (no guard), foreign (another
-        node's or region's guard), or unknown (the node has never replied).
+        One of: member, promoted, recovering, fenced, left, replica, unconfirmed, replaced, none (no guard), foreign
+        (another node's or region's guard), or unknown (the node has never replied).
         """
         if node not in self._checked:
             return "unknown"
@@ -357,6 +387,8 @@ class Nodes:
             return "none"
         if guard.state not in VOTING or self.guards.is_ours(node, guard):
             return guard.state
+        if node in self.guards.replaced():
+            return "replaced"
         ours = guard.region == self._settings.region and guard.node == node
         return "unconfirmed" if ours else "foreign"
 
@@ -408,18 +440,7 @@ class Nodes:
                     self._note_trust(name, False, now)
                     self.damaged.discard(name)
                 else:
-                    self._note_trust(name, bool(outcome.value[13]), now)  # before its guard, which may be damaged
-                    self.verified_at[name] = outcome.value[14] / 1000
-                    (self.damaged.add if outcome.value[15] else self.damaged.discard)(name)
-                    self._note_confirmed(name, outcome.value[8], outcome.value[9])
-                    guard = Guard.from_fields(outcome.value[1:8])
-                    self.learn(name, guard)
-                    if outcome.value[11] and self.guards.is_ours(name, guard):
-                        self.on_switch_off(sent)
-                    self._record_membership(name)
-                    (self.full.add if outcome.value[10] else self.full.discard)(name)
-                    self._note_free_memory(name, outcome.value[16])
-                    (self.no_lease.add if outcome.value[12] else self.no_lease.discard)(name)
+                    self._note_poll(name, _Poll(*outcome.value[1:]), now, sent)
                 record(True, done, None)
             self._review_trust()
             then(name)
@@ -427,6 +448,20 @@ class Nodes:
         self._links[name].submit(
             script_command(scripts.GUARD_READ, [scripts.GUARD], [], now + self._settings.network_timeout_sec, finish)
         )
+
+    def _note_poll(self, node: str, poll: _Poll, sent: float, sent_boottime: float) -> None:
+        self._note_trust(node, bool(poll.unverified), sent)  # before its guard, which may be damaged
+        self.verified_at[node] = poll.verified_ms / 1000
+        (self.damaged.add if poll.damaged else self.damaged.discard)(node)
+        self._note_confirmed(node, poll.run_id.decode(), poll.confirmed_run_id.decode(errors="replace"))
+        guard = Guard.from_fields(poll.guard)
+        self.learn(node, guard)
+        if poll.failover_off and self.guards.is_ours(node, guard):
+            self.on_switch_off(sent_boottime)
+        self._record_membership(node)
+        (self.full.add if poll.full else self.full.discard)(node)
+        self._note_free_memory(node, poll.free_bytes)
+        (self.no_lease.add if poll.no_lease else self.no_lease.discard)(node)
 
     def _record_membership(self, node: str) -> None:
         """Record the membership on a node that was unreachable when the others recorded it."""
@@ -450,23 +485,22 @@ class Nodes:
         """Update which unverified nodes may vote (nodes/trust.py)."""
         book, members = self.guards, self.guards.members()
         with self._trust_lock:
-            available = [n for n in members if self.answering(n) and book.is_ours(n, book.known(n))]
-            distrusted = self._trust.distrusted(members, available, time.monotonic())
+            distrusted = self._trust.distrusted(members, self.available(), time.monotonic())
             changed = book.distrust(distrusted, self._trust.fallback)
         if changed:
             self._run_jobs_now()
             level = logging.WARNING if book.fallback else logging.INFO
             event(LOG, level, "NODES_UNVERIFIED", excluded=sorted(distrusted), voting=sorted(book.fallback))
 
-    def _note_confirmed(self, node: str, run_id: bytes, confirmed: bytes) -> None:
+    def _note_confirmed(self, node: str, run_id: str, confirmed: str) -> None:
         """With two regions, a restarted node counts only once its new process has been confirmed.
 
         A restart breaks the connection, so a confirmation holds for the current connection, and ``send`` uses no other.
-        A guard that predates the second region has no confirmation and still counts. Runs on the link's thread.
+        Runs on the link's thread.
         """
         if not self._settings.peers:
             return
-        counts = confirmed in (run_id, b"")
+        counts = counts_as_confirmed(run_id, confirmed)
         if counts:
             self._confirmed[node] = self._links[node].generation
         else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
@@ -64,6 +65,8 @@ class Status:
     verified: str = ""
     #: Whether damage has been found on the node since its last repair.
     damaged: bool = False
+    #: The lease of the latest verification, as stored (lua/verify_claim.lua).
+    verifier: str = ""
 
     @property
     def primary(self) -> bool:
@@ -76,6 +79,12 @@ class Status:
     @property
     def awaits_verification(self) -> bool:
         return self.guard is not None and self.guard.state == MEMBER and self.verified not in ("", self.run_id)
+
+    @property
+    def verifying(self) -> bool:
+        """Whether some process is verifying the node now."""
+        lease = re.fullmatch(rf"{self.run_id} \S+ (\d+)", self.verifier)
+        return lease is not None and self.clock_ms is not None and int(lease[1]) > self.clock_ms
 
     @property
     def lag_seconds(self) -> float | None:

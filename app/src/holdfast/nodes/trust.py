@@ -6,6 +6,8 @@ needs a quorum of verified nodes. Without one, unverified nodes vote anyway, whi
 - at once, if so many nodes are unverified that waiting cannot help, as after a power cut;
 - otherwise after ``FALLBACK_SEC``, so that a brief network fault does not expose a bad disk.
 
+A verified node that is too slow or too full to take writes is no better than a lost one (``preferred``).
+
 The fallback never starts unless it gives this process a quorum. So an isolated zone keeps distrusting its node.
 """
 
@@ -15,6 +17,14 @@ import math
 from collections.abc import Collection
 
 FALLBACK_SEC = 3.0
+#: A node is slow if a round trip takes more than this share of a request's timeout. A conditional write needs three.
+SLOW_SHARE = 1 / 3
+
+
+def preferred(members: Collection[str], answering: list[str], impaired: Collection[str]) -> list[str]:
+    """Return ``answering`` without the slow or full nodes, unless that leaves no quorum."""
+    healthy = [node for node in answering if node not in impaired]
+    return healthy if len(healthy) > len(members) // 2 else answering
 
 
 class Trust:

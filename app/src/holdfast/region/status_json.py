@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any, Final, NotRequired, TypedDict
 
 from ..nodes.guard import FENCED, Guard, recorded
 from ..nodes.status import Status, Statuses, serving_epoch
+from ..nodes.voting import Votes, WhyNot, polled_votes
 from ..settings import NodeSettings
 
 #: Attributes of Status that are printed under their own name, and only if they are set.
@@ -23,10 +25,14 @@ _OPTIONAL: Final = (
 
 
 class NodeStatus(TypedDict, total=False):
-    """One node. If it is unreachable, it has only the first two fields. nodes/status.py explains the others."""
+    """One node. If it is unreachable, it has only the first four fields. nodes/status.py explains the others."""
 
     reachable: bool
     reason: str
+    # Only in ``RegionStatus.nodes``, and not up to 0.4.0. Read them with ``load_votes``.
+    votes: bool
+    why_not: str  # a WhyNot, if it does not vote
+
     role: str  # primary or replica
     link: str  # to its primary: up or down; "-" on a primary
     confirmed: bool  # since its last restart
@@ -84,6 +90,9 @@ def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epo
         "nodes": {name: dump(status) for name, status in own.items()},
         "peers": {name: dump(status) for name, status in peers.items()},
     }
+    why_not = polled_votes(settings.region, own, single_region=not peers).why_not
+    for name, node in fields["nodes"].items():
+        node |= {"votes": False, "why_not": why_not[name].value} if name in why_not else {"votes": True}
     if settings.changing:
         fields["changing"] = sorted(settings.changing)
     return fields
@@ -142,3 +151,17 @@ def load(name: str, fields: NodeStatus) -> Status:
         fault=fields.get("problem", ""),
         **optional,
     )
+
+
+def load_votes(status: RegionStatus) -> Votes:
+    """The votes that a host has printed. For a release that prints none, count them from its other fields."""
+    nodes, printed = {}, status["nodes"]
+    for name, fields in printed.items():
+        confirmed = "this run" if fields.get("confirmed") else "an earlier run"
+        verified = "an earlier run" if fields.get("awaits_verification") else "this run"
+        nodes[name] = replace(load(name, fields), run_id="this run", confirmed=confirmed, verified=verified)
+    counted = polled_votes(status["region"], nodes, single_region=not status["peers"])
+    if any(fields.get("votes") is None for fields in printed.values()):
+        return counted
+    voters = {name: guard for name, node in nodes.items() if printed[name]["votes"] and (guard := node.guard)}
+    return Votes(counted.members, voters, {n: WhyNot(printed[n]["why_not"]) for n in printed if n not in voters})

@@ -197,7 +197,7 @@ class Bootstrap:
         run_id = next((ln[7:] for ln in _text(info).splitlines() if ln.startswith("run_id:")), "")
         seconds, micros = clock.value  # type: ignore[union-attr]
         node = NodeState("", "", run_id, int(seconds) * 1000 + int(micros) // 1000)
-        guard = Guard.from_fields(guard_reply.value[1:8])  # type: ignore[union-attr]
+        guard = Guard.from_fields(guard_reply.value[1])  # type: ignore[union-attr]
         if guard is not None:
             ours = guard.region == self._settings.region and guard.node == name
             node.state, node.guard = guard.state if ours else "foreign", guard

@@ -26,6 +26,7 @@ from .plan import (
     Code,
     NodeState,
     Stopped,
+    check_not_replaced,
     check_recorded,
     check_settled,
     inspect_nodes,
@@ -33,7 +34,7 @@ from .plan import (
     raise_interrupted,
     valid,
 )
-from .reconcile import reconcile_healed, repair_floors
+from .reconcile import repair_floors
 from .verifier import finish_verification
 
 PROGRESS_INTERVAL_SEC = 1.0
@@ -131,6 +132,7 @@ class RepairCommand:
         if no_quorum:
             self._repair_without_quorum(states, absent, confirm, check, frozenset(voters))
             return
+        check_not_replaced(states, [n for n in targets if n not in suspects])
         if check:
             return
         self._nodes.drive(repair_floors(states, voters))
@@ -161,10 +163,10 @@ class RepairCommand:
     def _heal(self, target: str, suspects: frozenset[str], had_data: bool) -> None:
         fresh = secrets.token_hex(16)
         healed = self._nodes.drive(
-            heal(target, self._names, self._region, fresh, self._progress(target), suspects=suspects)
+            heal(
+                target, self._names, self._region, fresh, self._progress(target), suspects=suspects, overwrite=had_data
+            )
         )
-        if had_data:
-            self._nodes.drive(reconcile_healed(healed, self._names, suspects, self._progress(target)))
         self._merge_ap(target, healed.guard, self._nodes.drive(inspect_nodes(self._names)))
         guard = self._readmit(target, healed)
         self._events.emit(

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 from ..cp.contract import GuardMismatch, NotDone, Query, Store
 from ..cp.storage import queried, query_word, stored
-from ..nodes import scripts
+from ..nodes import joins, scripts
 from ..nodes.command import Answer, Failed, Outcome
 from ..nodes.guard import Guard
 from ..nodes.links import Call, Links, drive
@@ -90,6 +90,7 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
     if isinstance(step, SwapGuard):
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE]
         args = [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
+        args.append(joins.encode(step.new.joined, step.new.incarnation))
         return scripts.REPAIR_MOVE, keys, args if step.batch is None else [*args, step.batch]
     expected = step.guard.expectation(step.guard.state)
     if isinstance(step, VerifyStep):
@@ -128,7 +129,7 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> StepReply:
     if isinstance(step, VerifyStep):
         return verify_reply(step, rest) if head == b"OK" else NotDone(head.decode().lower(), True)
     if isinstance(step, Inspect):
-        guard, others, run_id, floor, history, marked, batch, unverified, verifying = rest
+        guard, others, run_id, floor, history, marked, batch, unverified, verifying, accepted = rest
         return NodeState(
             Guard.from_fields(guard),
             others == 0,
@@ -139,6 +140,7 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> StepReply:
             batch.decode(errors="replace"),
             bool(unverified),
             bool(verifying),
+            None if accepted is None else accepted.decode(errors="replace"),
         )
     if isinstance(step, SwapGuard | Promise | Floor | DropKeys):
         return Done()

@@ -6,8 +6,10 @@ The same code runs on real sockets (repair/driver.py) and in the tests' simulato
 There are N nodes, and M = N // 2 + 1. The target X has lost data. A *valid* node is a member whose data is intact.
 
 1. X becomes *recovering* with a fresh incarnation.
-2. Then M other valid nodes are raised to a membership epoch above any that they had.
-3. Every key of M other nodes is read under the raised epoch, and stored on X if it is newer.
+2. Then M other valid nodes are raised to a membership epoch above any that they had. They record it as X's join
+   epoch, which excludes any earlier server of X for good (nodes/joins.py).
+3. Every key of M other nodes is read under the raised epoch, and stored on X if it is newer. If X has data, it is
+   made to match them instead (repair/reconcile.py), which also removes damage, and frees memory before it needs more.
 4. X becomes a *member* at the others' current epoch, provided that it still has the guard from step 1.
 
 Invariant: a voting node holds a tag >= t for every operation with tag t that it helped to complete. Majorities
@@ -56,7 +58,8 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..cp.contract import GuardedRequest, GuardMismatch, Query, Reply
-from ..nodes.guard import MEMBER, RECOVERING, Guard, recorded_by
+from ..nodes import joins
+from ..nodes.guard import MEMBER, RECOVERING, Guard, only_raised, recorded_by
 from ..versions import NO_TAG
 from .plan import (
     Code,
@@ -83,6 +86,7 @@ from .plan import (
     older_on,
     valid,
 )
+from .reconcile import Comparison
 
 #: ``copy_all`` requests its next page only while fewer requests than this are waiting, which bounds its memory use.
 WINDOW = 4
@@ -109,11 +113,12 @@ def heal(
     raise_epoch: bool = True,
     suspects: frozenset[str] = frozenset(),
     take_floor: bool = True,
+    overwrite: bool = False,
 ) -> Steps[Healed]:
     """Mark ``target`` as *recovering*, raise the other nodes' epoch, and copy their keys to it (steps 1 to 3).
 
-    ``fresh``: a new incarnation. ``suspects``: members whose data must not be trusted. The tests turn off
-    ``raise_epoch`` and ``take_floor`` as negative controls.
+    ``fresh``: a new incarnation. ``suspects``: members whose data must not be trusted. ``overwrite``: the target has
+    data. The tests turn off ``raise_epoch`` and ``take_floor`` as negative controls.
     """
     without = suspects | {target}
     states = yield from inspect_nodes(names)
@@ -129,7 +134,10 @@ def heal(
     yield from move(target, before.guard, guard, max(states[n].history for n in voters))
     epoch = 0
     if raise_epoch:
-        epoch = yield from raise_epoch_of_majority(names, region, without)
+        epoch = yield from raise_epoch_of_majority(names, region, without, joining=target)
+    if overwrite:
+        yield from _overwrite(guard, names, suspects, epoch, progress)
+        return Healed(guard, epoch)
     if take_floor:
         yield from _sync_floor(target, guard, names, region, without, epoch)
     guard = yield from _copy_from_majority(target, guard, names, region, without, epoch, progress)
@@ -173,33 +181,54 @@ def finish_raise(voters: dict[str, Guard]) -> Round:
 
     They must succeed before another raise starts, because a node that is two epochs behind is no longer valid.
     """
-    top = max(g.membership_epoch for g in voters.values())
-    return [(n, SwapGuard(g, replace(g, membership_epoch=top))) for n, g in voters.items() if g.membership_epoch < top]
+    return _raise_to(max(g.membership_epoch for g in voters.values()), voters)
 
 
-def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozenset[str]) -> Steps[int]:
+def _raise_to(epoch: int, voters: dict[str, Guard], joining: str = "") -> Round:
+    joined = joins.merged(voters.values(), *([(joining, epoch)] if joining else []))
+    behind = {n: g for n, g in voters.items() if g.membership_epoch < epoch}
+    return [(n, SwapGuard(g, replace(g, membership_epoch=epoch, joined=joined))) for n, g in behind.items()]
+
+
+def raise_epoch_of_majority(
+    names: tuple[str, ...], region: str, without: frozenset[str], joining: str = ""
+) -> Steps[int]:
     """Step 2: raise the membership epoch on a majority of ``names``, and return the new epoch.
 
-    Only valid nodes that are not in ``without`` count.
+    Only valid nodes that are not in ``without`` count. They record the epoch for the node ``joining``. A lost reply
+    counts as a failure, because the repair of another server of that name may have made the same change.
     """
-    goal = 0
     for _attempt in range(ATTEMPTS):
         states = yield from inspect_nodes(names)
         voters = valid(states, names, region, without)
         if len(voters) < majority(names):
             continue
-        top = max(g.membership_epoch for g in voters.values())
-        if goal and sum(g.membership_epoch >= goal for g in voters.values()) >= majority(names):
-            return goal
         if swaps := finish_raise(voters):
             yield swaps
             continue
-        goal = goal or top + 1
-        if top >= goal:
-            continue
+        goal = max(g.membership_epoch for g in voters.values()) + 1
         # Raise all in one round, because requests that see two different epochs must be retried.
-        yield [(n, SwapGuard(g, replace(g, membership_epoch=goal))) for n, g in voters.items()]
+        replies = yield _raise_to(goal, voters, joining)
+        if sum(isinstance(reply, Done) for reply in replies) >= majority(names):
+            return goal
     raise Stopped(Code.NO_MAJORITY, "the membership epoch could not be raised on a quorum; run this again")
+
+
+def _overwrite(
+    guard: Guard, names: tuple[str, ...], suspects: frozenset[str], epoch: int, progress: Progress
+) -> Steps[None]:
+    """Step 3 for a target that has data."""
+    target, states = guard.node, (yield from inspect_nodes(names))
+    voters = valid(states, names, guard.region, suspects | {target})
+    sources = {n: g for n, g in voters.items() if g.membership_epoch >= epoch}
+    if len(sources) < majority(names) or target not in states:
+        raise Stopped(Code.UNREACHABLE, f"{target}: a node failed during its repair; run this again")
+
+    def report(_phase: str, source: str, scanned: int, copied: int) -> None:
+        progress("heal", source, scanned, copied)
+
+    comparison = Comparison(target, {target: guard, **sources}, states, report)
+    yield from comparison.reconcile(guard.incarnation, suspect=target in suspects)
 
 
 def _sync_floor(
@@ -340,7 +369,10 @@ def readmit(target: str, healed: Healed, names: tuple[str, ...], region: str) ->
         if len(voters) < majority(names):
             continue
         epoch = max(g.membership_epoch for g in voters.values())
-        member = replace(current, state=MEMBER, membership_epoch=max(epoch, healed.epoch))
+        joined = joins.merged(voters.values(), (target, healed.epoch))
+        if dict(joined)[target] > healed.epoch:
+            raise Stopped(Code.OVERTAKEN, f"{target}: another repair of it has started, possibly at another address")
+        member = replace(current, state=MEMBER, membership_epoch=max(epoch, healed.epoch), joined=joined)
         if current == member:
             return member
         yield from move(target, current, member)
@@ -354,14 +386,6 @@ def _recovering(target: str, region: str, voters: dict[str, Guard], fresh: str) 
     sample = max(voters.values(), key=lambda g: g.membership_epoch)
     return Guard(
         RECOVERING, region, target, sample.region_epoch, sample.membership_epoch, fresh, recorded_by(voters.values())
-    )
-
-
-def only_raised(before: Guard, after: Guard) -> bool:
-    """Whether the guards differ only in that ``after`` has a higher membership epoch."""
-    return (
-        after.membership_epoch > before.membership_epoch
-        and replace(after, membership_epoch=before.membership_epoch) == before
     )
 
 

@@ -32,6 +32,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 
 from ..cp.contract import NotDone
+from ..nodes import joins
 from ..nodes.guard import LEFT, MEMBER, Guard, membership_matches, recorded, recorded_by
 from .heal import ATTEMPTS, fill, finish_raise, move
 from .plan import (
@@ -164,8 +165,11 @@ class Change(ABC):
                 yield swaps
                 continue
             epoch = max(g.membership_epoch for g in voters.values()) + 1
+            joined = joins.merged(voters.values())
             guards = {
-                n: replace(voters[n], membership_epoch=epoch, nodes=recorded(members)) for n in members if n in voters
+                n: replace(voters[n], membership_epoch=epoch, nodes=recorded(members), joined=joined)
+                for n in members
+                if n in voters
             }
             replies = yield [(n, SwapGuard(voters[n], g, batch=states[n].batch)) for n, g in guards.items()]
             if all(isinstance(t, Done) for t in replies):
@@ -182,9 +186,10 @@ class Change(ABC):
         """Steps 3 and 4: fill the joining node, if any, and record the new membership."""
         epoch = next(iter(claim.guards.values())).membership_epoch + 1
         joining = [n for n in members if n not in claim.members]
+        joined = joins.merged(claim.guards.values(), *((node, epoch) for node in joining))
 
         def after(guard: Guard) -> Guard:
-            return replace(guard, state=MEMBER, membership_epoch=epoch, nodes=recorded(members))
+            return replace(guard, state=MEMBER, membership_epoch=epoch, nodes=recorded(members), joined=joined)
 
         for node in joining:
             before, history = claim.seen[node].guard, max(claim.seen[n].history for n in claim.guards)

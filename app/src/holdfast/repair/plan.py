@@ -6,13 +6,14 @@ A node executes a request with a ``guard`` field only if it has exactly that gua
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterable
 from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any, TypeVar
 
 from ..cp.contract import GuardedRequest, GuardMismatch, NotDone, Reply
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, membership_mismatch, recorded
+from ..nodes.joins import is_replaced
 from .verify_steps import Found, VerifyStep
 
 #: Data that passes between nodes without being decoded, which keeps the CPU cost per key low.
@@ -123,6 +124,8 @@ class NodeState:
     unverified: bool = False
     #: Whether some process is verifying it now.
     verifying: bool = False
+    #: If it was accepted and has not been compared since: its floor at that time. It may have lost any later write.
+    accepted_floor: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,6 +188,24 @@ def majority(names: tuple[str, ...]) -> int:
     return len(names) // 2 + 1
 
 
+def together(procedures: Iterable[Steps[Any]]) -> Steps[list[Any]]:
+    """Run procedures side by side, so that they share their round trips. Return their results in order."""
+    running = dict(enumerate(procedures))
+    results: list[Any] = [None] * len(running)
+    answers: dict[int, Any] = dict.fromkeys(running)
+    while True:
+        rounds: dict[int, Round] = {}
+        for number, answer in answers.items():
+            try:
+                rounds[number] = running[number].send(answer)
+            except StopIteration as end:
+                results[number] = end.value
+        if not rounds:
+            return results
+        replies = iter((yield [request for requests in rounds.values() for request in requests]))
+        answers = {number: [next(replies) for _ in requests] for number, requests in rounds.items()}
+
+
 def inspect_nodes(names: tuple[str, ...]) -> Steps[dict[str, NodeState]]:
     """Return the state of each reachable node. Raises Stopped if two names refer to the same server."""
     replies = yield [(n, Inspect()) for n in names]
@@ -211,22 +232,38 @@ def check_recorded(states: dict[str, NodeState], names: tuple[str, ...]) -> None
         raise Stopped(Code.WRONG_NODE, f"{reason}; nothing was changed")
 
 
+def check_not_replaced(states: dict[str, NodeState], targets: list[str]) -> None:
+    """Raise Stopped if a target has been replaced, because its repair would exclude its replacement."""
+    for name in targets:
+        guard = states[name].guard if name in states else None
+        if guard and guard.state == MEMBER and is_replaced(guard, (s.guard for s in states.values())):
+            raise Stopped(
+                Code.WRONG_NODE,
+                f"{name} has been replaced, and NODES leads to its old server or disk. Finish replace_host, which "
+                f"deploys the new address. If this is the right server, run: holdfast repair {name} --suspect",
+            )
+
+
+def current_members(states: dict[str, NodeState], names: tuple[str, ...], region: str) -> dict[str, Guard]:
+    """Return the members at any epoch, except replaced ones and those that record a different membership."""
+    own = {n: s.guard for n, s in states.items() if s.guard is not None and ours(s.guard, region, n)}
+    return {
+        n: g
+        for n, g in own.items()
+        if g.state == MEMBER and g.nodes in ("", recorded(names)) and not is_replaced(g, own.values())
+    }
+
+
 def valid(
     states: dict[str, NodeState], names: tuple[str, ...], region: str, without: frozenset[str]
 ) -> dict[str, Guard]:
     """Return the members whose data is intact.
 
-    A member needs repair itself if it is behind the majority's epoch, or if an interrupted change left it with a
-    different membership. If no epoch has a majority, a raise was interrupted, and nodes one epoch behind the highest
-    count too.
+    A member needs repair itself if it is behind the majority's epoch. If no epoch has a majority, a raise was
+    interrupted, and nodes one epoch behind the highest count too.
     """
     top = top_region_epoch(states, region)
-    members = {
-        n: s.guard
-        for n, s in states.items()
-        if s.guard is not None and s.guard.state == MEMBER and ours(s.guard, region, n) and s.guard.region_epoch == top
-    }
-    members = {n: g for n, g in members.items() if g.nodes in ("", recorded(names))}
+    members = {n: g for n, g in current_members(states, names, region).items() if g.region_epoch == top}
     epochs = Counter(g.membership_epoch for g in members.values())
     agreed = [e for e, count in epochs.items() if count >= majority(names)]
     lowest = agreed[0] if agreed else max(epochs, default=1) - 1

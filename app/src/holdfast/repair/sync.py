@@ -7,6 +7,9 @@ promise is always safe.
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Callable
+
 from ..cp.contract import GuardedRequest, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
@@ -15,35 +18,58 @@ from .plan import Code, Done, Page, Progress, Promise, Rows, Steps, Stopped, old
 
 #: Keys read in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
 CHUNK = 16
+#: Node -> key -> a page's tag, for the keys that are older or missing on that node.
+OlderTags = dict[str, dict[str, str]]
 
 
 def sync_voters(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
     """Give each of ``voters`` (at least a majority) everything that any of them had at the start. Raises Stopped."""
     for source in voters:
-        cursor, run_id, scanned, copied = "0", "", 0, 0
-        while cursor != "0" or not run_id:
-            page, differing = yield from _page(voters, source, cursor)
-            if run_id not in ("", page.run_id):  # a restart invalidates the cursor
-                raise Stopped(Code.UNREACHABLE, f"{source}: restarted during the sync; run this again")
-            for start in range(0, len(differing), CHUNK):
-                yield from _spread(voters, differing[start : start + CHUNK])
-            cursor, run_id, scanned, copied = page.cursor, page.run_id, scanned + page.count, copied + len(differing)
-            progress("level", source, scanned, copied)
+        yield from _sync_from(source, voters, lambda older: sorted(set().union(*older.values())), progress)
 
 
-def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Rows, list[str]]]:
-    """Read a page of ``source``, and copy its promises to the other voters.
+def sync_lost_writes(target: str, above: str, voters: dict[str, Guard], quorum: int, progress: Progress) -> Steps[None]:
+    """Sync the writes that ``target`` may have lost: it lacks a tag over ``above``, and no quorum has that tag."""
 
-    Return the page, and those of its keys that are older or missing on another voter.
-    """
+    def select(older: OlderTags) -> list[str]:
+        lacking = Counter(key for tags in older.values() for key in tags)
+        return [key for key, tag in older[target].items() if tag > above and len(voters) - lacking[key] < quorum]
+
+    for source in voters:
+        if source != target:
+            yield from _sync_from(source, voters, select, progress, promises=False)
+
+
+def _sync_from(
+    source: str,
+    voters: dict[str, Guard],
+    select: Callable[[OlderTags], list[str]],
+    progress: Progress,
+    promises: bool = True,
+) -> Steps[None]:
+    cursor, run_id, scanned, copied = "0", "", 0, 0
+    while cursor != "0" or not run_id:
+        page, older = yield from _page(voters, source, cursor, promises)
+        if run_id not in ("", page.run_id):  # a restart invalidates the cursor
+            raise Stopped(Code.UNREACHABLE, f"{source}: restarted during the sync; run this again")
+        keys = select(older)
+        for start in range(0, len(keys), CHUNK):
+            yield from _spread(voters, keys[start : start + CHUNK])
+        cursor, run_id, scanned, copied = page.cursor, page.run_id, scanned + page.count, copied + len(keys)
+        progress("level", source, scanned, copied)
+
+
+def _page(voters: dict[str, Guard], source: str, cursor: str, promises: bool) -> Steps[tuple[Rows, OlderTags]]:
+    """Read a page of ``source`` and compare it with the other voters. With ``promises``, copy those to them."""
     others = {n: g for n, g in voters.items() if n != source}
     for _attempt in range(ATTEMPTS):
         (page,) = yield [(source, Page(voters[source], cursor))]
         if isinstance(page, Rows):
-            replies = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
+            copy = promises and page.promises
+            replies = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if copy else []
             older = yield from older_on(others, page)
             if older is not None and all(isinstance(t, Done) for t in replies):
-                return page, sorted({key for tags in older for key in tags})
+                return page, dict(zip(others, older, strict=True))
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 
 

@@ -12,14 +12,13 @@ import threading
 import time
 from collections.abc import Collection
 
-from ..nodes.guard import MEMBER
 from ..nodes.pool import Nodes
 from ..settings import NodeSettings, Settings
 from ..telemetry.logs import LOG, event
 from .driver import RepairNodes
 from .plan import Code, Stopped
 from .reconcile import ATTEMPTS
-from .verify import accept, compare, inspect_members, level, verify
+from .verify import compare, inspect_members, verify
 
 #: The pause between attempts. It doubles after each failure, because every attempt raises the membership epoch.
 RETRY_SEC, MAX_RETRY_SEC = 1.0, 60.0
@@ -78,13 +77,9 @@ class BackgroundVerify:
 
     def _pending(self) -> tuple[object, ...]:
         """Describe the work that the latest polls show, or return () if there is none."""
-        nodes, book = self._nodes, self._nodes.guards
-        up = {n: g for n in book.members() if nodes.answering(n) and (g := book.known(n)) and g.state == MEMBER}
-        due, fallback = self._due_nodes() & up.keys(), book.fallback & up.keys()
-        uneven = len({g.membership_epoch for n, g in up.items() if n not in book.distrusted}) > 1
-        if book.withheld() or not (due or fallback or uneven):
-            return ()
-        return set(up), due, fallback, uneven
+        book, available = self._nodes.guards, set(self._nodes.available())
+        due = self._due_nodes() & available
+        return (available, due) if due and not book.withheld() else ()
 
     def _run_verifications(self) -> None:
         tried: tuple[object, ...] = ()
@@ -106,15 +101,11 @@ class BackgroundVerify:
 
     def _verify(self) -> None:
         with self._connect() as nodes:
-            members = nodes.drive(inspect_members(nodes.names, self._settings.region))
-            if not members.can_verify and self._nodes.guards.fallback:
-                for node in nodes.drive(accept(members)):
-                    event(LOG, logging.WARNING, "NODE_ACCEPTED", node=node, why="no quorum of verified nodes")
-                return
-            nodes.drive(level(members))
+            nearest_first = tuple(sorted(nodes.names, key=self._nodes.poll_sec.__getitem__))
+            members = nodes.drive(inspect_members(nearest_first, self._settings.region))
             for node in sorted(self._due_nodes() & members.unverified.keys()) if members.can_verify else ():
                 if done := nodes.drive(verify(node, members, secrets.token_hex(8), self._check_running)):
-                    _log("NODE_VERIFIED", done.damaged, node=node, replaced=done.replaced)
+                    _log("NODE_VERIFIED", done.damaged, node=node, replaced=done.replaced, kept=done.kept)
 
     def _run_comparisons(self) -> None:
         while not self._stop.wait(COMPARE_CHECK_SEC):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..nodes import scripts
+from ..nodes import joins, scripts
 from . import verify_steps as steps
-from .verify_steps import Entry, Found, VerifyStep
+from .verify_steps import PAGE_KEYS, Entry, Found, VerifyStep
 
-#: The SCAN COUNT and the size limit of one read. Both keep a call from blocking a node for over a few milliseconds.
-PAGE_KEYS, READ_BYTES = 1000, 512 * 1024
+#: The size limit of one read, which keeps it from blocking a node for over a few milliseconds.
+READ_BYTES = 512 * 1024
 #: Damaged fields can hold any bytes, which this encoding preserves.
 _RAW = "latin-1"
 
@@ -20,11 +20,12 @@ def verify_command(step: VerifyStep) -> tuple[scripts.Script, list[Any]]:
         case steps.Claim():
             return scripts.VERIFY_CLAIM, [step.run_id, step.holder]
         case steps.Mark():
-            return scripts.VERIFY_MARK, [step.run_id, step.region_epoch, step.membership_epoch, step.trust]
+            joined = joins.encode(step.joined, step.guard.incarnation)
+            return scripts.VERIFY_MARK, [step.run_id, step.region_epoch, step.membership_epoch, step.trust, joined]
         case steps.ReportDamage():
             return scripts.VERIFY_REPORT, []
         case steps.ListKeys():
-            return scripts.VERIFY_KEYS, [step.run_id, step.cursor, PAGE_KEYS]
+            return scripts.VERIFY_KEYS, [step.run_id, step.cursor, step.count]
         case steps.FindMissing():
             return scripts.VERIFY_MISSING, step.keys
         case steps.ReadEntries():
@@ -32,9 +33,9 @@ def verify_command(step: VerifyStep) -> tuple[scripts.Script, list[Any]]:
         case steps.ResetFloor():
             return scripts.VERIFY_FLOOR, [step.run_id, step.floor, step.batch]
         case steps.RepairIndex():
-            return scripts.VERIFY_INDEX, [step.run_id, step.cursor, PAGE_KEYS]
+            return scripts.VERIFY_INDEX, [step.run_id, step.cursor, PAGE_KEYS, int(step.prune)]
         case steps.Overwrite():
-            args: list[Any] = [step.run_id]
+            args: list[Any] = [step.run_id, int(step.keep_room)]
             for key, seen, new in step.rows:
                 args += [key, seen.encode(_RAW), new.tag.encode(_RAW), new.kind.encode(_RAW), new.value, new.promise]
             return scripts.VERIFY_REPLACE, args

@@ -10,7 +10,10 @@ from typing import Any, NamedTuple
 
 from ..cp.contract import NotDone
 from ..nodes.guard import Guard
+from ..nodes.joins import Joins
 
+#: The keys in one page of a scan, and in one read. Both keep a call from blocking a node for over a few milliseconds.
+PAGE_KEYS, READ_KEYS = 5000, 1000
 #: A key as the node names it. It is never decoded, because damage can make it invalid UTF-8.
 Key = Any
 #: The values of ``Mark.trust``: the node's data was compared with a quorum, or it votes without that.
@@ -39,13 +42,14 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """Set the node's epochs, and with ``trust`` let its process vote."""
+    """Set the node's epochs and join records, and with ``trust`` let its process vote."""
 
     guard: Guard
     run_id: str
     region_epoch: int
     membership_epoch: int
     trust: str = ""
+    joined: Joins = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +66,7 @@ class ListKeys:
     guard: Guard
     run_id: str
     cursor: str
+    count: int = PAGE_KEYS
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,11 +91,15 @@ class ReadEntries:
 
 @dataclass(frozen=True, slots=True)
 class Overwrite:
-    """Replace entries. ``rows``: (key, the tag last seen, new entry). A newer register stored since then is kept."""
+    """Replace entries. ``rows``: (key, the tag last seen, new entry). A newer register stored since then is kept.
+
+    With ``keep_room``, a nearly full node skips the keys that would grow, and returns them.
+    """
 
     guard: Guard
     run_id: str
     rows: list[tuple[Key, str, Entry]]
+    keep_room: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,11 +114,12 @@ class ResetFloor:
 
 @dataclass(frozen=True, slots=True)
 class RepairIndex:
-    """Make one page of the key index match the keys."""
+    """Add one page of keys to the key index. With ``prune``, remove one page's names that have no key instead."""
 
     guard: Guard
     run_id: str
     cursor: str
+    prune: bool
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from ..cp.service import CpService
 from ..nodes.pool import Nodes
 from ..region.lease import Lease
 from ..region.watch import LeaseWatch, PeerWatch
+from ..repair.quorum_keeper import QuorumKeeper
 from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.audit import Audit, derive_key
@@ -58,6 +59,7 @@ class Runtime:
         self._draining = False
         if settings.mode == "cp":
             self.cp = CpService(self.nodes, settings.network_timeout_sec)
+            self.nodes.every_second(QuorumKeeper(settings, self.nodes, eager=False).check)
         else:
             clocks = ClockWatch(
                 self.nodes,

@@ -15,7 +15,7 @@ from holdfast.cp.damage import screened, tag_limit
 from holdfast.cp.registers import EMPTY
 from holdfast.cp.storage import RedisRegisters
 from holdfast.kinds import Kind, is_value, parse
-from holdfast.nodes import scripts
+from holdfast.nodes import joins, scripts
 from holdfast.nodes.group import Grouper
 from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING, VOTING, Guard
 from holdfast.nodes.pool import interpret
@@ -67,6 +67,11 @@ class CpPair(Pair):
             "index": (sorted({*model.registers, *model.promises}), list(dump["holdfast:index:cp"])),
             "collection": (model.collection, (state.get("floor", ""), state.get("batch", ""), "locked" in state)),
             "verified run id": (model.guard and model.verified, guard.get("verified")),
+            "join epochs": (
+                model.guard.joined if model.guard else (),
+                joins.decode(guard.get("joined", ""), guard.get("incarnation", "")),
+            ),
+            "floor when accepted": (model.accepted_floor, guard.get("accepted")),
             "damage report": (model.reported, "damaged" in guard),
         }
 
@@ -119,7 +124,7 @@ class CpPair(Pair):
 
     def lose_guard(self):
         self.log("lose the guard")
-        self.model.guard, self.model.reported = None, False
+        self.model.guard, self.model.reported, self.model.accepted_floor = None, False, None
         self.server.client.delete(scripts.GUARD)
 
     def erase(self):
@@ -214,6 +219,7 @@ class CpPair(Pair):
         held = self.model.guard
         state = self.pick(*[MEMBER] * 4, PROMOTED, RECOVERING) if held else RECOVERING
         new = replace(FIRST, state=state, membership_epoch=self.pick(1, 2), incarnation=self.pick("first", "second"))
+        new = replace(new, joined=(("b", self.counter),))
         expected = self.mostly(held, None, self.guard())
         self.compare(*self.both(plan.SwapGuard(expected, new, batch=self.pick(None, None, self.batch()))))
         if self.model.guard:  # the model always has an index
@@ -278,7 +284,9 @@ class CpPair(Pair):
         self.compare(sorted(k for p in model for k in p.items), sorted(k[3:].decode() for p in real for k in p.items))
 
     def repair_index(self):
-        self.scan(verify.RepairIndex(self.guard(), self.run_id(), "0"))
+        guard, run_id = self.guard(), self.run_id()
+        for prune in (False, True):
+            self.scan(verify.RepairIndex(guard, run_id, "0", prune))
 
     def find_missing(self):
         keys = self.some()
@@ -304,7 +312,8 @@ class CpPair(Pair):
 
     def mark(self):
         epochs, trust = (self.pick(1, 2), self.pick(1, 2)), self.pick("", verify.VERIFIED, verify.ACCEPTED)
-        self.compare(*self.both(verify.Mark(self.guard(), self.run_id(), *epochs, trust)))
+        joined = (("a", 1), ("c", self.counter)) if trust else ()
+        self.compare(*self.both(verify.Mark(self.guard(), self.run_id(), *epochs, trust, joined)))
 
     def reset_floor(self):
         self.compare(

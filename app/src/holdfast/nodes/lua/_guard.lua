@@ -2,8 +2,9 @@
 -- KEYS[1]: the guard. ARGV[1..6]: the expected region, node, region epoch, membership epoch and incarnation, and the
 -- accepted states (such as "member,recovering").
 -- A leading "verified," makes a member fail with UNVERIFIED if it has not been verified since it started.
--- Returns nil if the guard matches, else the script's reply: {'GUARD', <actual guard>, <recorded membership>}.
+-- Returns nil if the guard matches, else the script's reply: {'GUARD', <actual guard>}.
 -- Guarded scripts omit the no-writes flag, so Redis rejects them on a replica, a full disk or a failing AOF.
+-- include _fields
 -- include _trust
 local function guard_refusal()
   local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation')
@@ -14,9 +15,5 @@ local function guard_refusal()
       and g[2] == ARGV[1] and g[3] == ARGV[2] and g[4] == ARGV[3] and g[5] == ARGV[4] and g[6] == ARGV[5] then
     return nil
   end
-  g[7] = redis.call('HGET', KEYS[1], 'nodes')
-  for i = 1, 7 do
-    if not g[i] then g[i] = '' end
-  end
-  return {'GUARD', unpack(g)}
+  return {'GUARD', unpack(guard_fields())}
 end

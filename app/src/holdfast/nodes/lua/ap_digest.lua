@@ -1,4 +1,5 @@
 #!lua flags=allow-oom
+-- include _fields
 -- include _ap
 -- Divergence check: hash one page of AP entries. Read-only and unguarded; the caller checks the returned guard.
 -- KEYS: guard. ARGV[1..3]: SCAN cursor, COUNT, the newest version time to cover (ms, 12 hex digits).
@@ -7,12 +8,9 @@
 -- by ARGV[6] (ms) with version times up to ARGV[7].
 -- A hash is the first 16 hex digits of the SHA-1 of key, version, kind and value. Its last three digits, modulo the
 -- number of buckets, select the bucket (ap/divergence.py).
--- Returns {'OK', {guard's seven fields}, next cursor, the concatenated hashes or {key, version, rank, hash, ...}, run
+-- Returns {'OK', {guard's fields}, next cursor, the concatenated hashes or {key, version, rank, hash, ...}, run
 -- id (a cursor is valid for one process only), value bytes hashed (for sizing the next page)}. For rank, see _ap.lua.
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+local g = guard_fields()
 local page = redis.call('SCAN', ARGV[1], 'MATCH', 'ap:*', 'COUNT', ARGV[2])
 local youngest, wanted, collected, ended = ARGV[3], ARGV[4], ARGV[5], tonumber(ARGV[6])
 local hashes, rows, n, bytes = {}, {}, 0, 0

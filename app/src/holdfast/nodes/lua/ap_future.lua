@@ -1,11 +1,9 @@
 #!lua flags=allow-oom
+-- include _fields
 -- Read one page of the stored AP entries dated after a limit. Unguarded; the caller checks the returned guard.
 -- KEYS: guard. ARGV: SCAN cursor, COUNT, limit (ms, 12 hex digits).
--- Returns what ap_parked returns: {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, rep, ...}, run id}.
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+-- Returns what ap_parked returns: {'OK', {guard's fields}, next cursor, {key, version, kind, value, rep, ...}, run id}.
+local g = guard_fields()
 local page = redis.call('SCAN', ARGV[1], 'MATCH', 'ap:*', 'COUNT', ARGV[2])
 local out = {}
 for _, key in ipairs(page[2]) do

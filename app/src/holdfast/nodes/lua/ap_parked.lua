@@ -1,10 +1,8 @@
 #!lua flags=allow-oom
+-- include _fields
 -- `holdfast parked`: one page of a node's parked entries. KEYS: guard, parked. ARGV: HSCAN cursor, COUNT.
--- Returns {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, replaces, ...}, run id}.
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+-- Returns {'OK', {guard's fields}, next cursor, {key, version, kind, value, replaces, ...}, run id}.
+local g = guard_fields()
 local page = redis.call('HSCAN', KEYS[2], ARGV[1], 'COUNT', ARGV[2])
 local out = {}
 for i = 1, #page[2], 2 do

@@ -1,13 +1,11 @@
 #!lua flags=allow-oom
+-- include _fields
 -- Replication, on the origin: read the outbox after a position. Unguarded; the caller checks the returned guard.
 -- KEYS: guard, outbox, AP state, peers. ARGV: sequence number, maximum entries, maximum bytes, the reading node's name.
--- Returns {'OK', {guard's seven fields}, last sequence minted here, this node's position in the reader's outbox ('' if
+-- Returns {'OK', {guard's fields}, last sequence minted here, this node's position in the reader's outbox ('' if
 -- none), number of entries, first and last sequence ('' if none), batch}.
 -- The batch is passed unchanged to ap_replay: a flat MessagePack array of key, version, kind, value, prev and replaces.
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+local g = guard_fields()
 local head = redis.call('HGET', KEYS[3], 'seq') or '0'
 local count, bytes, after, first, flat, chunk = 0, 0, ARGV[1], '', {}, 16
 local most, budget, n = tonumber(ARGV[2]), tonumber(ARGV[3]), 0

@@ -1,14 +1,12 @@
 #!lua flags=allow-oom
+-- include _fields
 -- Full merge, on the origin: one page of its AP entries. KEYS: guard, parked. ARGV: cursor, 'parked' or 'values'.
--- Returns {'OK', {guard's seven fields}, next cursor, number of entries, page, run id (a cursor is valid for one
+-- Returns {'OK', {guard's fields}, next cursor, number of entries, page, run id (a cursor is valid for one
 -- process only)}. The page is passed unchanged to ap_apply: a flat MessagePack array of key, version, kind, value and
 -- replaces. Unguarded; the caller checks the returned guard.
 -- A page ends after 500 keys or 256 KiB of values. It is scanned in small steps, because one value may be a megabyte.
 local STEPS, STEP_KEYS, PAGE_BYTES = 50, '10', 262144
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+local g = guard_fields()
 local flat, n, bytes = {}, 0, 0
 
 local function add(key, version, kind, value, replaces)

@@ -1,12 +1,10 @@
 #!lua flags=allow-oom
+-- include _fields
 -- include _ap
 -- Read AP entries by key. Unguarded; the caller checks the returned guard. KEYS: guard, then the entries' keys.
--- Returns {'OK', {guard's seven fields}, rows}. If ARGV[1] is '1', rows is {version, kind, value, rep, ...}; if '0',
+-- Returns {'OK', {guard's fields}, rows}. If ARGV[1] is '1', rows is {version, kind, value, rep, ...}; if '0',
 -- {version, rank, ...} (see _ap.lua). The fields of a missing key are ''.
-local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
-for i = 1, 7 do
-  if not g[i] then g[i] = '' end
-end
+local g = guard_fields()
 local out, n = {}, 0
 for i = 2, #KEYS do
   if ARGV[1] == '1' then

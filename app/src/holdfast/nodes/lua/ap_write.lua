@@ -39,7 +39,7 @@ repeat
   -- The clock eventually reaches the versions that a restamp replaced. Never mint one of those again.
 until not names(replaced, version)
 -- The stored value has a higher region epoch than this node's guard, so the node is outdated. Refuse as a guard would.
-if prev ~= '' and older(version, prev) then return {'GUARD', 'member', ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]} end
+if prev ~= '' and older(version, prev) then return {'GUARD', unpack(guard_fields())} end
 local seq = string.format('%d', (tonumber(st[2]) or 0) + 1)
 local kind, deadline = ARGV[7], nil
 if tonumber(kind) then

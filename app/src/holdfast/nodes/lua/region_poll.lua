@@ -3,7 +3,8 @@
 -- KEYS: guard, and heartbeat unless the poll is brief. Unguarded, and runs on replicas too.
 local guard = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation',
   'confirmed', 'fenced_from', 'reason', 'copied_ms', 'fenced_epoch', 'restored_to', 'history', 'history_before',
-  'promoted_epoch', 'adopted_ms', 'nodes', 'failover', 'switchover', 'no_lease', 'horizon_ms', 'verified', 'damaged')
+  'promoted_epoch', 'adopted_ms', 'nodes', 'failover', 'switchover', 'no_lease', 'horizon_ms', 'verified', 'damaged',
+  'joined', 'verifier')
 if not KEYS[2] then return {string.match(redis.call('INFO', 'replication'), 'role:%a+'), guard} end
 local info, lines = redis.call('INFO', 'server', 'replication', 'persistence', 'memory'), {}
 for _, name in ipairs({'role', 'run_id', 'master_replid', 'master_link_status', 'master_link_down_since_seconds',

@@ -1,4 +1,4 @@
-#!lua
+#!lua flags=allow-oom
 -- include _guard
 -- include _ap
 -- Repair, on the target: raise its AP collection marks, floor and HLC to at least those of the other nodes.

@@ -1,4 +1,4 @@
-#!lua
+#!lua flags=allow-oom
 -- include _guard
 -- include _damage
 -- Repair, on the target: raise its garbage collection floor to that of the other nodes. KEYS: guard, CP state.
