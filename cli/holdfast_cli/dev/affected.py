@@ -91,6 +91,7 @@ AREAS = {
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
     f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/tasks": "aborted_drills",
     f"{APP}/repair {APP}/nodes/trust.py {APP}/nodes/lua/verify_* {APP}/cp/damage.py": "bad_disk",
+    f"{APP}/nodes/joins.py {APP}/nodes/voting.py {APP}/repair/heal.py runbooks/replace_host.yml": "old_host",
     "roles/acme": "acme",
     f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
     f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",

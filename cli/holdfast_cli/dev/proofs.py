@@ -155,6 +155,7 @@ GROUPS = {
     "restore_region": on_new_lab("point-in-time restore of a region and of keys", proof("restore_region")),
     "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
     "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
+    "old_host": on_new_lab("a replaced host returns during an interrupted replacement", proof("old_host_returns")),
     "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
     "reboots": on_new_lab("a plain reboot, a power cut, a late clock, an automatic update of Docker", proof("reboots")),
     "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-x"]),
