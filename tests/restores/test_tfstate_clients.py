@@ -151,11 +151,11 @@ WORKING = [
     {"update_method": "PATCH", "unlock_method": "POST"},
     {"unlock_address": "/unlock"},
     {"lock_address": None, "unlock_address": None, "skip_cert_verification": True, "retry_wait_min": 2},
+    {"lock_address": "/lock", "unlock_address": "/lock"},
+    {"address": "/state", "lock_address": "/lock", "unlock_address": "/unlock"},
 ]
 REFUSED = [
-    {"lock_address": "/lock", "unlock_address": "/lock"},
     {"lock_address": "/lock", "unlock_address": "/lock", "lock_method": "POST", "unlock_method": "DELETE"},
-    {"address": "/state", "lock_address": "/lock", "unlock_address": "/unlock"},
     {"lock_address": "?lock=true"},
     {"lock_method": "PUT"},
     {"lock_method": "GET"},

@@ -18,6 +18,8 @@ from tests.support.waiting import wait_for
 
 ON = {"DATA_FORMAT": "2", "TFSTATE": "on", "NETWORK_TIMEOUT_SEC": "10"}
 KIB, MIB = 1 << 10, 1 << 20
+EMPTY_MD5, JSON = {"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}, {"Content-Type": "application/json"}
+GO = {"User-Agent": "Go-http-client/1.1"}
 
 
 def lock(name, **more):
@@ -116,20 +118,33 @@ def test_other_unlock_methods_and_addresses_release_the_lock(held, method, suffi
 
 def test_terraforms_force_unlock_through_delete_never_deletes_the_state(held):
     for _ in range(2):
-        assert held("DELETE", headers={"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}).status == 200
+        assert held("DELETE", headers=EMPTY_MD5 | JSON | GO).status == 200
     assert held("GET").body == state(5)
 
 
-@pytest.mark.parametrize("suffix", ["/lock", "/lock/", ".lock"])
-def test_a_separate_lock_address_is_refused(backend, suffix):
-    assert backend("LOCK", lock("a"), suffix).status == 400
+@pytest.mark.parametrize("headers", [EMPTY_MD5, EMPTY_MD5 | JSON, EMPTY_MD5 | GO, JSON | GO])
+def test_a_scripts_delete_respects_the_lock_and_deletes_the_state(held, headers):
+    assert held("DELETE", headers=headers).status == 409
+    assert held("UNLOCK", lock("a")).status == held("DELETE", headers=headers).status == 200
+    assert held("GET").status == 404
 
 
-@pytest.mark.parametrize("suffix", ["-lock", "/locks", "/"])
-def test_an_ambiguous_lock_address_is_refused_only_beside_a_state(backend, suffix):
-    assert backend("LOCK", lock("a"), suffix).status == backend("POST", state()).status == 200
-    assert backend("UNLOCK", lock("a"), suffix).status == 200
-    assert backend("LOCK", lock("a"), suffix).status == 400
+@pytest.mark.parametrize("suffix", ["/lock", ".lock", "-locks", "/"])
+def test_a_new_state_can_have_a_key_like_a_lock_address(held, suffix):
+    before = held.version()
+    assert held("LOCK", lock("b"), suffix).status == 200
+    assert held("POST", state(6), "?ID=b").status == 409
+    assert held("POST", state(1), f"{suffix}?ID=b").status == held("UNLOCK", lock("b"), suffix).status == 200
+    assert (held("GET", None, suffix).body, held.version()) == (state(1), before)
+
+
+@pytest.mark.parametrize(("locks", "unlocks"), [("/lock", "/lock"), ("/lock", "/unlock"), ("-lock", "")])
+def test_a_run_with_a_separate_lock_address_can_save_only_while_it_holds_that_lock(backend, locks, unlocks):
+    assert backend("LOCK", lock("a"), locks).status == 200
+    assert backend("LOCK", lock("b"), locks).status == 423
+    assert backend("POST", state(1), "?ID=b").status == 409
+    assert backend("POST", state(1), "?ID=a").status == backend("UNLOCK", lock("a"), unlocks).status == 200
+    assert backend("POST", state(2), "?ID=a").status == 409
 
 
 def test_a_state_whose_key_ends_in_lock_is_independent_of_its_neighbour(held):
@@ -169,7 +184,7 @@ BAD = {
     "delete with a body": (400, "DELETE", state()),
     "empty state": (400, "POST", b"", "?ID=a"),
     "truncated file": (400, "POST", state(6)[:-1], "?ID=a"),
-    "checksum": (400, *SAVE, "boss", {"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}),
+    "checksum": (400, *SAVE, "boss", EMPTY_MD5),
     "condition": (400, *SAVE, "boss", {"If-None-Match": "*"}),
 }
 

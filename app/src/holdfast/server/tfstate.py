@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import io
+import re
 import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator
@@ -30,7 +31,7 @@ from ..errors import (
     Unavailable,
 )
 from ..nodes.command import Admit
-from ..tfstate.addresses import intended_key
+from ..tfstate.addresses import intended_key, lock_keys
 from ..tfstate.compression import CHUNK_BYTES, DECODER_BYTES, LOCKABLE, Limits, compress, decompress
 from ..tfstate.record import MAX_LOCK_BYTES, Lock, Record, parse_lock
 from . import kv_syntax
@@ -46,6 +47,8 @@ ATTEMPTS = 3
 WAIT_SEC = 8.0
 #: The values of update_method. A run first uses it after changing resources, which is too late to refuse it.
 SAVING = ("POST", "PUT", "PATCH")
+#: Terraform's backend sends Go's default User-Agent.
+_TERRAFORM = re.compile("Go-http-client|Terraform|OpenTofu", re.IGNORECASE)
 
 Change = Callable[[Record], Record]
 
@@ -61,11 +64,15 @@ def from_holder(request: Request) -> bool:
 def _unlocks(request: Request) -> bool:
     """Whether this is an UNLOCK, or stands for one under unlock_method = "DELETE".
 
-    Terraform's force-unlock has an empty body, and differs from deleting the state only by its Content-MD5.
+    Terraform's force-unlock has an empty body, so only its headers tell it from a script that deletes the state.
     """
-    if request.method == "DELETE":
-        return bool(request.length) or request.header("content-md5") is not None
-    return request.method == "UNLOCK"
+    if request.method != "DELETE":
+        return request.method == "UNLOCK"
+    return bool(request.length) or (
+        request.header("content-md5") is not None
+        and request.header("content-type") == "application/json"
+        and _TERRAFORM.search(request.header("user-agent") or "") is not None
+    )
 
 
 def _unlock_if_holder(lock: Lock, record: Record) -> Record:
@@ -115,6 +122,8 @@ class StateRequest:
         self._reserve, self._admit, self._authorize = reserve, admit, authorize
         #: The size of the state that ``receive`` has read, if any.
         self.compressed_bytes = 0
+        #: The ID in the lock data of an unlock request.
+        self._unlock_id: str | None = None
 
     def read(self) -> Record:
         """Fetch the state, still compressed. Raises NotFound."""
@@ -143,27 +152,20 @@ class StateRequest:
             lock = parse_lock(body)
             return "lock", lambda record: self._with_room_to_grow(record).locked(lock)
         if body:
-            return "unlock", partial(Record.released, lock=parse_lock(body))
+            return "unlock", partial(Record.released, lock=self._lock_to_release(body))
         if _unlocks(request):  # Terraform's force-unlock does not send the ID
             return "force_unlock", Record.unlocked
         return "delete", Record.deleted
 
     def key_for(self, operation: str) -> str:
-        """The key that an operation from ``receive`` changes. Raises BadRequest for a lock at a separate address.
-
-        An unlock at such an address goes to the state's key, because the run has already made its changes.
-        """
-        if operation in ("write", "delete") or (other := intended_key(self._key, self._has_state)) is None:
+        """The key that an operation from ``receive`` changes. Only an unlock can change another than the request's."""
+        if operation not in ("unlock", "force_unlock") or self._load(self._key)[0].lock:
             return self._key
-        if self._load(self._key)[0].lock:  # for example, taken through an earlier release
-            return self._key
-        if operation == "lock":
-            raise BadRequest(
-                f"this looks like a separate lock address for {other!r}: set lock_address and unlock_address to the "
-                "same URL as address. If it is the key of a new state, create the state with -lock=false"
-            )
-        self._authorize(other)
-        return other
+        state = intended_key(self._key, lambda key: self._peek(key).size > 0) or self._key
+        if self._unlock_id and (separate := self._separate_lock(state, self._unlock_id)):
+            return separate
+        self._authorize(state)
+        return state
 
     def commit(self, key: str, change: Change) -> str | None:
         """Apply ``change`` to the stored record with compare-and-set.
@@ -188,11 +190,30 @@ class StateRequest:
         if lock_id is None and 0 < (self._request.length or 0) <= MAX_LOCK_BYTES:
             body = self._short_body()
             with suppress(BadRequest):
-                return "unlock", partial(_unlock_if_holder, parse_lock(body))
+                return "unlock", partial(_unlock_if_holder, self._lock_to_release(body))
             chunks = [body]
         state = self._upload(chunks)
         self.compressed_bytes = len(state.compressed)
-        return "write", lambda record: record.saved(state, lock_id)
+        return "write", partial(self._saved, state, lock_id)
+
+    def _saved(self, state: Record, lock_id: str | None, record: Record) -> Record:
+        """A run that holds a lock at a separate address has changed resources, so it may save an unlocked state."""
+        if lock_id and record.lock is None and self._separate_lock(self._key, lock_id):
+            return record.saved(state, None)
+        return record.saved(state, lock_id)
+
+    def _separate_lock(self, state_key: str, lock_id: str) -> str | None:
+        """The key beside a state that holds nothing but the lock with this ID."""
+        for key in lock_keys(state_key):
+            record = self._peek(key)
+            if not record.size and record.is_held_by({"ID": lock_id}):
+                return key
+        return None
+
+    def _lock_to_release(self, body: bytes) -> Lock:
+        lock = parse_lock(body)
+        self._unlock_id = lock["ID"]
+        return lock
 
     def _short_body(self) -> bytes:
         """Read the body, but stop once it is too long to be lock data."""
@@ -223,12 +244,13 @@ class StateRequest:
             self._limits.check(record.size, len(record.compressed), LOCKABLE)
         return record
 
-    def _has_state(self, key: str) -> bool:
+    def _peek(self, key: str) -> Record:
+        """Another key's record. It is empty if the token does not cover that key, or the key holds something else."""
         try:
             self._authorize(key)
-            return self._load(key)[0].size > 0
+            return self._load(key)[0]
         except (Forbidden, BadValue):
-            return False
+            return Record()
 
     def _load(self, key: str) -> tuple[Record, str | None]:
         try:

@@ -1,7 +1,8 @@
 """Recognises the separate lock addresses of other state servers, such as GitLab's <state>/lock. Pure.
 
 A lock request does not name its state, and servers disagree: a/lock belongs to a on some, and to a/state on others.
-Locking the wrong key would let a run change resources and then fail to save, so such a lock is refused, not guessed.
+It may also be a new state's own key. So a lock is always taken at the key that it names. A save or an unlock, which
+has the lock's ID, then looks for it.
 """
 
 from __future__ import annotations
@@ -21,3 +22,14 @@ def intended_key(key: str, has_state: Callable[[str], bool]) -> str | None:
         return None
     other = key[: marker.start()] + key[marker.end() :]
     return other if other and (marker.re is _CERTAIN or has_state(other)) else None
+
+
+def lock_keys(key: str) -> list[str]:
+    """The keys at which a run with a separate lock address may have locked the state ``key``, most likely first."""
+    parent, slash, name = key.rpartition("/")
+    found = [key + suffix for suffix in ("/lock", ".lock", "/lock/", ".tflock", "/")]
+    for word in ("lock", "locks"):
+        found += [f"{key}{separator}{word}" for separator in "/.-_"]
+        found += [f"{parent}{slash}{word}", f"{parent}{slash}{word}/{name}", f"{word}/{key}"]
+    found.append(f"{key.removesuffix('.tfstate')}.lock")
+    return [each for each in dict.fromkeys(found) if each != key]
