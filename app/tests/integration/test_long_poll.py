@@ -12,7 +12,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 import pytest
 
 from holdfast.server.kv_syntax import wait_seconds
-from holdfast.server.waiters import MAX_WAIT_SEC, MAX_WAITERS
+from holdfast.server.waiters import MAX_WAIT_SEC, MAX_WAITERS, PAUSE_SEC
 
 from tests.support.edge_config import haproxy_config
 from tests.support.service.cluster import App, Cluster, Reply
@@ -79,8 +79,15 @@ def test_an_unchanged_key_counts_as_one_request_without_its_waiting_time(app):
     etag, (count, latency) = put(app, "same"), map(app.metric, series)
     reply = poll(app, "same", etag, seconds=1)
     assert (reply.status, reply.headers[APPLIED]) == (304, "wait=1")
+    assert "Retry-After" not in reply.headers
     assert app.metric(series[0]) == count + 1
     assert app.metric(series[1]) - latency < reply.seconds - 0.5
+
+
+def test_a_token_with_a_low_rate_limit_is_advised_to_pause(app, hold):
+    [waiter] = hold(app, "paced", put(app, "paced"), token="slow")
+    app.kv("DELETE", "paced")
+    assert waiter.result().headers["Retry-After"] == str(PAUSE_SEC)
 
 
 def test_other_reads_are_answered_at_once(app, shared):
@@ -119,6 +126,27 @@ def test_a_full_worker_answers_at_once_and_serves_other_requests(app, hold):
     while not all(waiter.done() for waiter in waiters):
         assert app.metric("app_requests_running") <= 16
     assert {waiter.result().body for waiter in waiters} == {b"2" * 100_000}
+
+
+@pytest.mark.long
+def test_one_token_cannot_take_all_places(app, hold):
+    waiters = hold(app, "crowded", None, MAX_WAITERS)
+    assert APPLIED in poll(app, "crowded", None, seconds=1, token="reader").headers
+    assert sum(waiter.done() for waiter in waiters) == 1
+    put(app, "crowded")
+
+
+@pytest.mark.long
+def test_one_tokens_woken_waiters_do_not_queue_ahead_of_anothers(app, hold):
+    with ThreadPoolExecutor(1) as pool:
+        fleet = hold(app, "config", put(app, "config"), 300)
+        other = pool.submit(poll, app, "job", None, token="reader")
+        wait_for("it is held", lambda: app.metric("app_requests_waiting") == 301)
+        put(app, "config", b"v" * 500_000)
+        wait_for("the fleet is woken", lambda: any(waiter.done() for waiter in fleet))
+        put(app, "job")
+        assert other.result().status == 200
+        assert sum(waiter.done() for waiter in fleet) < 200
 
 
 @pytest.mark.long

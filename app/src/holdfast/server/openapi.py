@@ -97,6 +97,7 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
         wait = f"wait=SECONDS holds back a 304, or a 404 without If-None-Match, for at most {MAX_WAIT_SEC} seconds"
         reading.append(_optional("header", "Prefer", text, wait))
         headers |= {"Preference-Applied": {"schema": text, "description": "present if the request was held"}}
+        headers |= {"Retry-After": {"schema": text, "description": "the advised seconds until the next long poll"}}
     read = {
         "200": {"description": "the value", "headers": headers, "content": raw},
         "304": {"description": "not modified", "headers": headers},

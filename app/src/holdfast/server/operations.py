@@ -46,7 +46,7 @@ from .responses import Found, Response, default_headers, failed, json_response
 from .routes import KV, READ, TFSTATE, WRITE
 from .runtime import Runtime
 from .unsupported import refuse_headers, refuse_unsupported
-from .waiters import MAX_WAIT_SEC, Waiter, Waiters
+from .waiters import MAX_WAIT_SEC, PAUSE_SEC, Waiter, Waiters
 
 #: The routes whose key is a single segment, and which take no conditions.
 _TEXT_ROUTES = (READ, WRITE)
@@ -109,6 +109,8 @@ class Operations:
             code, response = lapsed.code, failed(self._mode, lapsed)
         if (waiter := context.waiter) and waiter.idle_sec is not None:
             response.headers.append(("Preference-Applied", f"wait={waiter.seconds}"))
+            if response.status in (304, 404) and context.token and self.check.is_low(context.token):
+                response.headers.append(("Retry-After", str(PAUSE_SEC)))
             started += waiter.idle_sec  # waiting is not latency, and would fire SlowRequests
         self._runtime.metrics.request(request.operation, code, time.perf_counter() - started)
         self._audit(request, context, code, response.status)
@@ -176,7 +178,7 @@ class Operations:
             return False
 
         if not read() and seconds and request.header("if-match") is None:
-            context.waiter = Waiter(key, etags, min(seconds, MAX_WAIT_SEC))
+            context.waiter = Waiter(context.token_name, key, etags, min(seconds, MAX_WAIT_SEC))
             self._waiters.hold(context.waiter, read)
         if isinstance(latest, NotFound):
             raise latest

@@ -65,6 +65,11 @@ class Check:
             error.details = {"limits": [{"requests": maximum, "seconds": seconds} for _, seconds, maximum in limits]}
             raise error
 
+    def is_low(self, token: Token) -> bool:
+        """Whether the token is allowed less than one request a second, which a few waiters can use up."""
+        limits, _reserve = self._of_token(token.name, token.rate_limit)
+        return any(maximum < seconds for _, seconds, maximum in limits)
+
     def _limits_and_reserve(self, name: str, rate_limit: str | None) -> tuple[Limits, Limits]:
         items = self._default if rate_limit is None else _parse(rate_limit)
         reserve = ((counter, seconds, maximum // 2) for counter, seconds, maximum in _limits(items, f"reserve:{name}"))

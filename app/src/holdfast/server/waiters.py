@@ -12,6 +12,7 @@ from __future__ import annotations
 import random
 import threading
 import time
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -23,20 +24,24 @@ from .runtime import Runtime
 
 #: The longest wait. With a final read, it must stay below the edge's edge_server_timeout_seconds.
 MAX_WAIT_SEC = 10
-#: Waiters are never shed, so they must leave most of ``worker.CONNECTIONS`` to other requests and health checks.
+#: Overload sheds no waiters, so they must leave most of ``worker.CONNECTIONS`` to other requests and health checks.
 MAX_WAITERS = 400
-#: The share of REQUESTS_AT_ONCE that woken waiters may use, so that a popular key does not delay other requests.
+#: The share of REQUESTS_AT_ONCE that one token's woken waiters may use, so that a popular key delays nobody else.
 REREAD_SHARE = 1 / 4
 #: The nearest node is polled this often, unless that would exceed KEYS_PER_SEC.
 POLL_SEC, KEYS_PER_SEC = 0.05, 4000
 #: All nodes are polled this often, because a write needs only a majority and may have missed the nearest.
 POLL_ALL_SEC = 1.0
+#: The pause between long polls that is advised to a token with a low rate limit. With it, a lock's holder and two
+#: waiters stay below 1,000 requests an hour.
+PAUSE_SEC = 5
 
 
 @dataclass(slots=True, eq=False)
 class Waiter:
     """One long poll. ``etags`` is its If-None-Match; without one, it waits for the key to exist."""
 
+    token_name: str
     key: str
     etags: list[str] | None
     seconds: int
@@ -58,7 +63,9 @@ class Waiters:
     def __init__(self, runtime: Runtime) -> None:
         self._runtime, self._nodes = runtime, runtime.nodes
         self._nearest_first = sorted(runtime.nodes.names, key=lambda name: name != runtime.settings.local_node)
-        self._rereads = threading.Semaphore(max(1, int(runtime.settings.requests_at_once * REREAD_SHARE)))
+        at_once = max(1, int(runtime.settings.requests_at_once * REREAD_SHARE))
+        #: By token name.
+        self._rereads: dict[str, threading.Semaphore] = defaultdict(lambda: threading.Semaphore(at_once))
         self._waiters: set[Waiter] = set()
         #: The nodes that have yet to answer a poll.
         self._pending: set[str] = set()
@@ -70,9 +77,10 @@ class Waiters:
     def hold(self, waiter: Waiter, reread: Callable[[], bool]) -> None:
         """Call ``reread`` whenever the key may have changed, until it returns True or the waiter's time is up.
 
-        Returns at once if the worker is not ready or has MAX_WAITERS, and after a last read if it stops being ready.
+        Returns at once if the worker is not ready or has no room, and after a last read if it stops being ready.
+        Also returns early if another token's waiter takes this one's place.
         """
-        if len(self._waiters) >= MAX_WAITERS or self._runtime.not_ready():
+        if self._runtime.not_ready() or not self._make_room(waiter.token_name):
             return
         # Jitter spreads out clients that one write has woken together.
         deadline = time.monotonic() + min(waiter.seconds, MAX_WAIT_SEC * random.uniform(0.8, 1))  # noqa: S311
@@ -84,19 +92,32 @@ class Waiters:
             while self._await_turn(waiter, deadline):
                 try:
                     waiter.woken.clear()
-                    if reread() or self._runtime.not_ready():
+                    if reread() or self._runtime.not_ready() or waiter not in self._waiters:
                         return
                 finally:
-                    self._rereads.release()
+                    self._rereads[waiter.token_name].release()
         finally:
-            self._waiters.remove(waiter)
+            self._waiters.discard(waiter)
+
+    def _make_room(self, token_name: str) -> bool:
+        """Whether this token may add a waiter. In a full worker, it displaces one of the token that has the most."""
+        if len(self._waiters) < MAX_WAITERS:
+            return True
+        counts = Counter(waiter.token_name for waiter in self._waiters)
+        [(largest, most)] = counts.most_common(1)
+        if most <= counts[token_name] + 1:
+            return False
+        displaced = next(waiter for waiter in self._waiters if waiter.token_name == largest)
+        self._waiters.remove(displaced)
+        displaced.woken.set()
+        return True
 
     def _await_turn(self, waiter: Waiter, deadline: float) -> bool:
-        """Wait to be woken, and then acquire ``_rereads``. Returns False at the deadline."""
+        """Wait to be woken, and then acquire its token's ``_rereads``. Returns False at the deadline."""
         started = time.monotonic()
         woken = waiter.woken.wait(max(0.0, deadline - started))
         left = deadline - time.monotonic()
-        acquired = woken and left > 0 and self._rereads.acquire(timeout=left)
+        acquired = woken and left > 0 and self._rereads[waiter.token_name].acquire(timeout=left)
         waiter.idle_sec = (waiter.idle_sec or 0.0) + time.monotonic() - started
         return acquired
 
