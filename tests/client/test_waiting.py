@@ -1,5 +1,6 @@
 """`watch`, `get --wait` and the lock's long polls, against the real service."""
 
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -49,6 +50,30 @@ def test_a_watch_falls_back_to_polling(service, lossy, obstacle):
     service.client().put(obstacle, "old")
     changes = service.client(lossy.url).watch(obstacle, wait=60)
     assert [next(changes).value, next(changes).value] == [b"old", b"new"]
+
+
+@pytest.mark.parametrize("answered", [False, True], ids=["during a request", "between retries"])
+def test_another_thread_can_close_a_watch(service, lossy, answered):
+    def hook(request):
+        arrived.set()
+        if answered:
+            request.send_response_only = lambda _, send=request.send_response_only: send(429)
+            request.end_headers = lambda end=request.end_headers: (request.send_header("Retry-After", "50"), end())
+        else:
+            ended.wait(60)
+        del request.headers["Prefer"]
+
+    arrived, ended = threading.Event(), threading.Event()
+    changes = service.client(lossy.url).watch("closed", wait=30)
+    next(changes)
+    lossy.hook = hook
+    with ThreadPoolExecutor(1) as pool:
+        rest = pool.submit(list, changes)
+        assert arrived.wait(60)
+        wait_for("the response is read", lambda: not (answered and changes._cancellation.connection))
+        changes.close()
+        assert rest.result(timeout=10) == []  # a silent long poll would time out after 15 s
+    ended.set()
 
 
 def test_an_unchanged_key_is_not_a_failed_edge(service, lossy):

@@ -2,7 +2,7 @@
 
 import math
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from datetime import timedelta
 
 from . import parameters, waiting
@@ -46,14 +46,14 @@ class Client(Keyspace):
             conflicts += 1
             time.sleep(backoff(min(conflicts, 5)))
 
-    def watch(self, key: str, wait: float | timedelta | None = None) -> Iterator[Entry | None]:
+    def watch(self, key: str, wait: float | timedelta | None = None) -> Generator[Entry | None, None, None]:
         """Yield the key's entry, or None if it is absent: first at once, and then whenever it has changed. Needs CP.
 
         Each item is a linearizable read, so changes in quick succession may be skipped. The iteration ends after `wait`
-        seconds, by default never. It raises the same errors as `get`.
+        seconds, by default never, or when any thread calls its `close`. It raises the same errors as `get`.
         """
         parameters.key(key)
-        return waiting.watch(self, key, math.inf if wait is None else parameters.seconds("wait", wait))
+        return waiting.Watch(self, key, math.inf if wait is None else parameters.seconds("wait", wait))
 
     def lock(
         self,

@@ -20,6 +20,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .addresses import Address, Addresses
+from .cancellation import Cancelled, interruptible
 from .errors import OutcomeUnknown, Refused, Unavailable
 
 CP_PORT = 5001
@@ -58,6 +59,12 @@ class Response:
     def held(self) -> bool:
         """Whether the service held this long poll. An older, draining or crowded instance answers at once."""
         return "Preference-Applied" in self.headers
+
+    @property
+    def advised_pause(self) -> int:
+        """The seconds to pause after a long poll. The service advises that if the token has a low rate limit."""
+        seconds = self.headers.get("Retry-After", "")
+        return int(seconds) if seconds.isdecimal() else 0
 
 
 @dataclass
@@ -112,11 +119,15 @@ class Endpoint:
         connection = self._reuse() or self._connect(seconds)
         try:
             connection.http.sock.settimeout(min(seconds, silence))
-            # a refusal may arrive before a large body has been sent
-            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-                connection.http.request(method, target, body, headers)
-            received = connection.http.getresponse()
-            response = Response(received.status, received.headers, received.read())
+            with interruptible(connection.http.sock):
+                # a refusal may arrive before a large body has been sent
+                with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+                    connection.http.request(method, target, body, headers)
+                received = connection.http.getresponse()
+                response = Response(received.status, received.headers, received.read())
+        except Cancelled:
+            connection.http.close()
+            raise
         except (OSError, http.client.HTTPException) as error:
             connection.http.close()
             self._abandon(connection.address)

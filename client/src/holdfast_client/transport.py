@@ -6,9 +6,10 @@ import random
 import ssl
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from . import cancellation
 from .endpoint import Endpoint, Response
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, RateLimited, Refused, Unavailable
 
@@ -39,15 +40,16 @@ class Transport:
     """Sends requests to the same edge until it fails, then moves to the next. Thread-safe."""
 
     def __init__(self, urls: Sequence[str], token: str, ca_file: str | os.PathLike[str] | None) -> None:
-        token = token.strip("\ufeff \t\r\n")
-        if not urls or not token or not (token.isascii() and token.isprintable()):
-            raise ValueError("a token is one line of ASCII text" if urls else "at least one edge's address is required")
+        if not urls:
+            raise ValueError("at least one edge's address is required")
+        self._authorization = _authorization(token)
+        #: Returns the current token, or raises ValueError. It is called after a 401, in case of a rotation.
+        self.read_token: Callable[[], str] = lambda: token
         # Check this before an error can quote a URL: a password with a comma may have been split across two URLs.
         if any("@" in url for url in urls):
             raise ValueError("an edge's address takes no user or password. Give the token separately")
         tls = ssl.create_default_context(cafile=ca_file)
         self._endpoints, self._preferred = [Endpoint(url, tls) for url in urls], 0
-        self._authorization = {"Authorization": f"Bearer {token}"}
 
     def request(
         self,
@@ -74,9 +76,10 @@ class Transport:
             pause = 0.0 if attempts % count else backoff(attempts // count)
             try:
                 seconds = options.hold + max(deadline - time.monotonic(), 1.0)
-                response = endpoint.send(
-                    method, target, body, {**headers, **self._authorization}, seconds, allowances[number]
-                )
+                sent = self._authorization
+                response = endpoint.send(method, target, body, {**headers, **sent}, seconds, allowances[number])
+                if response.status == 401 and self._reloaded_authorization() != sent:
+                    continue
                 if response.edge_failed:  # send later requests to the next edge, even if this request is not retried
                     self._preferred = (number + 1) % count
                 if response.status == 304 and method == "GET" and "If-None-Match" in headers:
@@ -112,11 +115,24 @@ class Transport:
                 summary = Unavailable("; ".join(map(str, failures.values())), last.code, last.reason)
                 raise unknown or (last if isinstance(last, RateLimited) else summary)
             if not options.stop:
-                time.sleep(pause)
+                for step in cancellation.steps(pause):
+                    time.sleep(step)
 
     def close(self) -> None:
         for endpoint in self._endpoints:
             endpoint.close()
+
+    def _reloaded_authorization(self) -> dict[str, str]:
+        with contextlib.suppress(ValueError):  # the file may be missing or half written
+            self._authorization = _authorization(self.read_token())
+        return self._authorization
+
+
+def _authorization(token: str) -> dict[str, str]:
+    token = token.strip("\ufeff \t\r\n")
+    if not (token and token.isascii() and token.isprintable()):
+        raise ValueError("a token is one line of ASCII text")
+    return {"Authorization": f"Bearer {token}"}
 
 
 def backoff(failures: int) -> float:

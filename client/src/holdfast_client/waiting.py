@@ -2,8 +2,10 @@
 
 import random
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
+from typing import Any
 
+from . import cancellation
 from .endpoint import Response
 from .errors import Refused, Unavailable
 from .keyspace import Entry, Keyspace, entry_of
@@ -35,7 +37,28 @@ def poll_pause(polled_for: float, longest: float) -> float:
     return random.uniform(0.75, 1) * min(max(polled_for / 2, MIN_POLL_SECONDS), longest)  # noqa: S311 - jitter
 
 
-def watch(client: Keyspace, key: str, seconds: float) -> Iterator[Entry | None]:
+class Watch(Generator[Entry | None, None, None]):
+    """A generator of a key's states. Unlike an ordinary one, it can be closed while it is running."""
+
+    def __init__(self, client: Keyspace, key: str, seconds: float) -> None:
+        self._states, self._cancellation = _states(client, key, seconds), cancellation.Cancellation()
+
+    def send(self, value: None) -> Entry | None:
+        try:
+            with self._cancellation.applied():
+                return self._states.send(value)
+        except cancellation.Cancelled:
+            raise StopIteration from None
+
+    def throw(self, *error: Any) -> Entry | None:
+        return self._states.throw(*error)
+
+    def close(self) -> None:
+        """End the iteration. Any thread or signal handler can call this."""
+        self._cancellation.cancel()
+
+
+def _states(client: Keyspace, key: str, seconds: float) -> Generator[Entry | None, None, None]:
     """Yield the key's state, and then each different state that a read finds within `seconds`."""
 
     def read(condition: dict[str, str], hold: float) -> Response:
@@ -59,4 +82,6 @@ def watch(client: Keyspace, key: str, seconds: float) -> Iterator[Entry | None]:
         if response.status != 304 and (found := entry_of(key, response)) != known:
             yield (known := found)
         elif not response.held and now < deadline:
-            time.sleep(min(deadline - now, poll_pause(now - polling_since, MAX_WATCH_POLL_SECONDS)))
+            pause = min(deadline - now, poll_pause(now - polling_since, MAX_WATCH_POLL_SECONDS))
+            for step in cancellation.steps(pause):
+                time.sleep(step)
