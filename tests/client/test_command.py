@@ -105,7 +105,9 @@ def test_a_redis_import_copies_strings_with_their_ttls_and_reports_skipped_keys(
 def running(service, *words, **connection):
     """Start the client with default signal handling, so that SIGHUP works even under nohup."""
     command = ["env", "--default-signal", sys.executable, "-m", "holdfast_client", *words]
-    with subprocess.Popen(command, env=service.environment(**connection), stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(
+        command, env=service.environment(**connection), stderr=subprocess.PIPE, text=True, start_new_session=True
+    ) as process:
         try:
             yield process
         finally:
@@ -182,3 +184,10 @@ def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
     assert peak_mb("import", given) < idle + 20
     assert peak_mb("export", back, "--prefix", prefix) < idle + 20
     assert digest(back) == digest(given)
+
+
+@pytest.mark.parametrize(("replacement", "code"), [("team\n", 0), ("also revoked", 3), ("", 3), (None, 3)])
+def test_the_token_file_is_read_again_after_a_401(command, lossy, tmp_path, replacement, code):
+    (file := tmp_path / "token").write_text("revoked")
+    lossy.hook = lambda _: file.unlink() if replacement is None else file.write_text(replacement)
+    assert command(f"delete a/rotated --token-file token --url {lossy.url}").code == code

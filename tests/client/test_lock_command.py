@@ -13,7 +13,8 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from holdfast_client import keeper, lock_command
+from holdfast_client import lock_command
+from holdfast_client.processes import children
 
 from tests.support.local_servers import free_port
 from tests.support.waiting import wait_for
@@ -35,13 +36,14 @@ def key(request):
 def start(service, key, tmp_path):
     """Starts a shell script under the lock, without a terminal."""
 
-    def run(script, *options, **connection):
+    def run(script, *options, caller=(), **connection):
         process = subprocess.Popen(
-            [*LOCK, key, *options, "--", "sh", "-c", script],
+            [*caller, *LOCK, key, *options, "--", "sh", "-c", script],
             env=service.environment(**connection),
             cwd=tmp_path,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
             text=True,
             start_new_session=True,
         )
@@ -118,9 +120,46 @@ def test_killing_the_holder_ends_the_command_without_waiting_for_the_lease(start
     holder.communicate(timeout=60)  # the output ends with its last writer
 
 
-def test_background_processes_are_stopped_even_in_a_group_whose_leader_is_gone(start, tmp_path):
-    assert start("timeout 60 flock running sh -c 'sleep 60 &'").wait() == 0
+@pytest.mark.parametrize("interrupted", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_the_lock_is_held_until_background_processes_end(service, start, key, tmp_path, interrupted):
+    holder = start("timeout 60 flock running sh -c 'cat <&3 & echo $!' 3<&0")
+    background = holder.stdout.readline().strip()
+    assert any(background in line.split() for line in holder.stderr)
+    assert service.client().get(key)
+    holder.terminate() if interrupted else holder.stdin.close()
+    assert holder.wait(60) == (143 if interrupted else 0)
     assert subprocess.run(ALONE.split(), cwd=tmp_path).returncode == 0
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("caller", [(), ("sh", "-c", '"$@"; exit', "sh")], ids=["group leader", "in a script"])
+@pytest.mark.parametrize("fault", ["SIGTERM", "SIGKILL", "keeper killed"])
+@pytest.mark.parametrize("script", ["setsid {}; true", "(timeout 120 {} &); sleep 120"])
+def test_work_in_another_session_or_group_ends_first_but_a_daemon_survives(start, script, fault, caller):
+    work = """flock running sh -c "trap '' TERM; echo $PPID; sleep 120" """
+    holder = start(f"(setsid head -1 <&3 &) 3<&0; sleep 1; {script.format(work)}", "--ttl=6", caller=caller)
+    keeper = int(holder.stdout.readline())
+    if fault == "keeper killed":
+        os.kill(keeper, signal.SIGKILL)
+    else:
+        os.kill(min(children(holder.pid)) if caller else holder.pid, getattr(signal, fault))
+    assert start(ALONE).wait(60) == 0
+    assert holder.communicate("alive\n", 60)[0] == "alive\n"
+
+
+@pytest.mark.long
+def test_a_waiter_names_the_holder_and_the_option_that_limits_its_wait(service, start, key):
+    with service.client().lock(key, ttl=600):
+        waiter = start("true", "--timeout=2")
+        assert str(os.getpid()) in waiter.stderr.readline()
+        assert "--wait 2" in waiter.stderr.readline()
+    assert (waiter.wait(60), waiter.stderr.read()) == (0, "")
+
+
+def test_a_key_with_ordinary_data_is_reported_but_not_shown(service, start, key):
+    service.client().put(key, "hunter2")
+    errors = start("true", "--wait=0").stderr.read()
+    assert "expire" in errors and "hunter2" not in errors
 
 
 def test_a_loss_that_only_the_release_finds_is_reported(service, start, key):
@@ -147,7 +186,7 @@ def test_the_command_ends_before_its_successor_starts(start, lossy, fault, code)
     """Freezing both the holder and its keeper is the negative control."""
     holder, reconnected = start(STUBBORN, "--ttl=6", url=lossy.url), threading.Event()
     command = int(holder.stdout.readline())
-    [its_keeper] = keeper.children(holder.pid) - {command}
+    [its_keeper] = [pid for pid in children(holder.pid) if command in children(pid)]
     successor = start(ALONE)
     if fault == "cut off":
         lossy.hook = lambda _: reconnected.wait(60)
@@ -188,8 +227,8 @@ def test_with_the_defaults_a_command_outlasts_its_lease_and_an_outage_of_30_seco
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("pipe", ["", "| cat"])
-def test_a_command_can_prompt_and_be_suspended_and_interrupted(service, key, pipe):
+@pytest.mark.parametrize("line", ["{}", "{} | cat", """sh -c '"$@"; exit' sh {}"""])
+def test_a_command_can_prompt_and_be_suspended_and_interrupted(service, key, line):
     def send(text, expected):
         os.write(terminal, text.encode())
         output = b""
@@ -206,7 +245,7 @@ def test_a_command_can_prompt_and_be_suspended_and_interrupted(service, key, pip
     with subprocess.Popen(words, stdin=device, stdout=device, stderr=device, env=env):
         try:
             script = "echo started $((1 + 1)); while read line; do echo got $line; done"
-            send(f"{shlex.join([*LOCK, key, '--', 'sh', '-c', script])} {pipe}\n", "started 2")
+            send(line.format(shlex.join([*LOCK, key, "--", "sh", "-c", script])) + "\n", "started 2")
             send("one\n", "got one")
             send("\x1a", "code=148>")
             send("fg\n", "")

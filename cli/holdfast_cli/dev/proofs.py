@@ -100,7 +100,9 @@ GROUPS = {
     "tfstate": on_new_lab(
         "OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-x"]
     ),
-    "locks": on_new_lab("commands and a watcher through a rollout, a lost zone and a switchover", proof("locks")),
+    "locks": on_new_lab(
+        "commands and a watcher through a rollout, a lost zone and a switchover", proof("lock_unit", "locks")
+    ),
     "serving": on_new_lab(
         "DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")
     ),

@@ -38,6 +38,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if "--" in words and words[0] == "lock":  # argparse would drop a later -- from the command
         words, program = words[: words.index("--")], words[words.index("--") + 1 :]
     given, extra = _parser().parse_known_args(words)
+    _default_time_limits(given)
     if given.command == "lock":
         given.program = program
         _check_lock(given)
@@ -52,7 +53,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         raise ValueError("--timeout must be a positive number of seconds")
     # The last --url is tried first, because scripts use it to override an earlier one.
     given.url = ",".join(reversed(given.url)) if given.url else os.environ.get("HOLDFAST_URL")
-    if not getattr(given, "wait", 0) >= 0:
+    if not given.wait >= 0:
         raise ValueError("--wait must be 0 or more seconds, or inf")
     if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
         raise ValueError(
@@ -75,6 +76,16 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         if given.value and "--" not in words:
             _check_value(given.value)
     return given
+
+
+def _default_time_limits(given: argparse.Namespace) -> None:
+    """Note whether --timeout came without --wait, which is what flock(1) means by it. Then apply their defaults."""
+    no_wait = getattr(given, "wait", None) is None
+    given.timeout_without_wait = no_wait and given.timeout is not None
+    if no_wait:
+        given.wait = float("inf") if given.command == "lock" else 0
+    if given.timeout is None:
+        given.timeout = DEFAULT_TIMEOUT_SECONDS
 
 
 def _check_lock(given: argparse.Namespace) -> None:
@@ -137,7 +148,6 @@ def _parser() -> argparse.ArgumentParser:
     get.add_argument(
         "--wait",
         type=float,
-        default=0,
         metavar="SECONDS",
         help="wait for the key to exist or, with --if-not-version, to change; inf for no limit; needs CP",
     )
@@ -167,7 +177,7 @@ def _parser() -> argparse.ArgumentParser:
     lock.add_argument("key")
     for option, default, text in [
         ("--ttl", 60, "the lease, which is renewed while the command runs; default: %(default)s"),
-        ("--wait", float("inf"), "how long to wait for a busy lock; default: no limit"),
+        ("--wait", None, "how long to wait for a busy lock; default: no limit"),
         ("--hold-at-least", 0, "leave the lock taken until this long after the command's start"),
     ]:
         lock.add_argument(option, type=float, default=default, metavar="SECONDS", help=text)
@@ -183,8 +193,7 @@ def _parser() -> argparse.ArgumentParser:
         group.add_argument(
             "--timeout",
             type=float,
-            default=DEFAULT_TIMEOUT_SECONDS,
             metavar="SECONDS",
-            help="time limit for a request and its retries; default: %(default)s",
+            help=f"time limit for a request and its retries; default: {DEFAULT_TIMEOUT_SECONDS}",
         )
     return parser

@@ -25,17 +25,24 @@ ABSENT, BAD_INPUT, REFUSED, UNAVAILABLE, UNKNOWN, SKIPPED, INTERRUPTED = 1, 2, 3
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
+    code = _run(arguments)
+    signals.end_by_signal()
+    return code
+
+
+def _run(arguments: Sequence[str] | None) -> int:
     sys.stderr = sys.stderr or io.StringIO()
     try:
         signals.install()
         given = parse(sys.argv[1:] if arguments is None else arguments)
-        if not sys.stdout:
+        if not sys.stdout and given.command != "lock":
             raise ValueError("standard output is closed. Redirect it to /dev/null instead")
         commands = {"get": _get, "put": _put, "delete": _delete, "list": _list, "export": _export, "import": _import}
         run = (commands | {"lock": lock_command.run})[given.command]
         with _client(given) as client:
             code = run(client, given)
-        sys.stdout.flush()
+        if sys.stdout:
+            sys.stdout.flush()
         return code
     except BrokenPipeError:  # as in `holdfast-client list | head`
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
@@ -55,23 +62,28 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _client(given: argparse.Namespace) -> Client:
-    token = os.environ.get("HOLDFAST_TOKEN", "")
-    if given.token_file is not None:
-        try:
-            saved = Path(given.token_file).read_bytes()
-        except OSError as error:  # omit the file name from the message: the user may have passed the token itself
-            raise ValueError(
-                f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN"
-            ) from None
-        token = saved.decode(json.detect_encoding(saved), errors="replace")
+    token = os.environ.get("HOLDFAST_TOKEN", "") if given.token_file is None else _read_token(given.token_file)
     if not given.url:
         raise ValueError("no address. Give --url https://HOST:5001 for CP or :5002 for AP, or set HOLDFAST_URL")
     if not token.strip():
         raise ValueError("no token. Give --token-file FILE, or set HOLDFAST_TOKEN")
     try:
-        return Client(given.url, token, given.ca_file or None, given.timeout)
+        client = Client(given.url, token, given.ca_file or None, given.timeout)
     except OSError as error:
         raise ValueError(f"{given.ca_file} is not a readable CA certificate in PEM format: {error}") from None
+    if given.token_file is not None and os.path.isfile(given.token_file):  # a pipe can be read only once
+        client._transport.read_token = lambda: _read_token(given.token_file)
+    return client
+
+
+def _read_token(file: str) -> str:
+    try:
+        saved = Path(file).read_bytes()
+    except OSError as error:  # omit the file name from the message: the user may have passed the token itself
+        raise ValueError(
+            f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN"
+        ) from None
+    return saved.decode(json.detect_encoding(saved), errors="replace")
 
 
 def _stdin() -> IO[bytes]:
@@ -87,11 +99,12 @@ def _get(client: Client, given: argparse.Namespace) -> int:
     for entry in client.watch(given.key, given.wait) if given.wait else [client.get(given.key)]:
         if (entry.version if entry else None) != known:
             break
+    hint = ". To wait, give --wait: --timeout limits each request" if given.timeout_without_wait else ""
     if entry and entry.version == known:
-        say(f"holdfast-client: the key {given.key!r} has not changed")
+        say(f"holdfast-client: the key {given.key!r} has not changed{hint}")
         return ABSENT
     if entry is None:
-        say(f"holdfast-client: there is no key {given.key!r}")
+        say(f"holdfast-client: there is no key {given.key!r}{hint}")
         return ABSENT
     if given.print_version:
         print(entry.version)

@@ -1,142 +1,162 @@
 """The keeper: a process that stops a command before its lease ends, whatever becomes of the lock's holder.
 
 The holder cannot guarantee that itself: it may be killed or stopped, or its renewal may block. So it sends the end of
-each lease through a pipe. The command's processes get SIGTERM two grace periods before that end, or as soon as the
-pipe closes, and SIGKILL one grace period later.
+each lease through a socket. The command's processes get SIGTERM two grace periods before that end, or as soon as the
+socket closes, and SIGKILL one grace period later.
 
-This file runs as a script in a session of its own, so that signals for the holder's name, group or terminal miss it.
-It imports nothing from the package.
+The keeper is the command's parent and adopts its orphans, so it finds them in any process group or session. Signals for
+the holder's name, group or terminal miss it, and it blocks those that it can.
 """
 
 import contextlib
 import math
 import os
-import select
 import signal
-import struct
 import subprocess
 import sys
-import time
-from collections.abc import Callable
+from collections.abc import Iterator
+from multiprocessing.connection import Connection, Pipe, wait
+from typing import NoReturn
 
-#: A process group and the end of its lease. A write of this size to a pipe is atomic.
-MESSAGE = struct.Struct("qd")
+from . import signals
+from .launch import Launch
+from .processes import Processes, adopt_orphans, children, now
+
 #: How often the keeper reads the clock, because a timeout does not run while the machine is suspended.
 TICK_SECONDS = 0.1
+#: Runs `main` without the package's __init__, whose imports would double the keeper's start-up time and memory.
+PROGRAM = f"""import sys, types
+package = sys.modules["{__package__}"] = types.ModuleType("{__package__}")
+package.__path__ = [sys.argv[1]]
+from {__name__} import main
+main(int(sys.argv[2]), float(sys.argv[3]))"""
 
 
 class Keeper:
-    """The holder's handle on a keeper process. `grace` is in seconds."""
+    """The holder's handle on a keeper process. `grace` is in seconds. Create it before starting any thread."""
 
     def __init__(self, grace: float) -> None:
-        (orders, self._orders), (self._reports, reports) = os.pipe(), os.pipe()
-        script = [sys.executable, "-I", "-S", __file__, str(grace), str(os.getpgrp()), str(os.getsid(0))]
-        self.process = subprocess.Popen(script, stdin=orders, stdout=reports, start_new_session=True)
-        os.close(orders)
-        os.close(reports)
-        if not os.read(self._reports, 1):
-            raise OSError(f"cannot start {__file__} with {sys.executable}. Install holdfast-client with pip")
+        self.channel, theirs = Pipe()
+        #: Whether `statuses` has found that the keeper has died, or has stopped the command and exited.
+        self.gone = False
+        with theirs:
+            os.set_inheritable(theirs.fileno(), True)
+            arguments = [os.path.dirname(__file__), str(theirs.fileno()), str(grace)]
+            self.process = subprocess.Popen(
+                [sys.executable, "-I", "-S", "-c", PROGRAM, *arguments],
+                close_fds=False,  # pass on the caller's descriptors; our own are not inheritable
+                # This also avoids posix_spawn, after which the command would inherit two ignored signals of glibc's.
+                preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals()),
+            )
+        self._reply()
 
-    def allow(self, group: int, lease_ends: float) -> None:
-        with contextlib.suppress(BrokenPipeError):  # `gave_up` reports it
-            os.write(self._orders, MESSAGE.pack(group, lease_ends))
+    def prepare(self, launch: Launch, own_group: bool) -> int:
+        """Create the command's process, and return its ID. It executes the command after the first `allow`."""
+        self._send((launch, own_group))
+        return self._reply()
 
-    @property
-    def gave_up(self) -> bool:
-        """Whether the keeper has begun to stop the command, or has died."""
-        return bool(select.select([self._reports], [], [], 0)[0])
+    def allow(self, lease_ends: float) -> None:
+        self._send(("lease", lease_ends))
+
+    def spare(self, daemons: set[int]) -> None:
+        self._send(("daemons", daemons))
+
+    def statuses(self) -> Iterator[int]:
+        """The command's new wait statuses. Raises OSError if it could not be executed."""
+        while self.channel.poll():
+            try:
+                report = self.channel.recv()
+            except (EOFError, ConnectionError):
+                self.gone = True
+                return
+            if isinstance(report, OSError):
+                raise report
+            yield report
 
     def dismiss(self) -> None:
         self.process.kill()
         self.process.wait()
 
+    def _send(self, message: object) -> None:
+        with contextlib.suppress(ConnectionError):  # the next read reports it
+            self.channel.send(message)  # a short message is one write, so threads need no mutex
 
-def now() -> float:
-    """Seconds on a clock that all processes share, and that runs while the machine is suspended."""
-    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
-
-
-def signal_group(group: int, number: int) -> bool:
-    """Signal a process group, and return whether it exists."""
-    try:
-        os.killpg(group, number)
-    except ProcessLookupError:
-        return False
-    except PermissionError:  # all of its processes are another user's
-        pass
-    return True
+    def _reply(self) -> int:
+        try:
+            return int(self.channel.recv())
+        except (EOFError, ConnectionError):
+            raise OSError(f"the keeper process has died. Check that {sys.executable} can run {__file__}") from None
 
 
-def wait_until(condition: Callable[[], bool], deadline: float) -> bool:
-    while not (met := condition()) and now() < deadline:
-        time.sleep(0.005)
-    return met
+class _Command:
+    """The keeper's child. It waits at a gate until there is a lease, so that it never runs unguarded."""
+
+    def __init__(self, channel: Connection, launch: Launch, own_group: bool) -> None:
+        self._channel = channel
+        gate, self._gate = os.pipe()
+        self.pid = os.fork()
+        if not self.pid:
+            self._execute(gate, launch)
+        if own_group:
+            os.setpgid(self.pid, self.pid)
+            os.setpgid(0, 0)  # Ctrl-Z stops a group only if it has a parent elsewhere in its session
+        else:
+            os.setsid()  # and the caller's group must not gain such a parent
+        self.processes = Processes(self.pid if own_group else None, self._children)
+
+    def guard(self, grace: float) -> None:
+        """Run the command, and stop it once its lease is about to end or the holder is gone."""
+        wakeup, lease_ends, started = signals.Wakeup([signal.SIGCHLD]), math.inf, False
+        with contextlib.suppress(EOFError, ConnectionError):
+            self._channel.send(self.pid)
+            while True:
+                while self._channel.poll():
+                    match self._channel.recv():
+                        case "lease", ends:
+                            lease_ends = ends
+                        case "daemons", daemons:
+                            self.processes.daemons = daemons
+                if (left := lease_ends - 2 * grace - now()) <= 0:
+                    break
+                if not started and lease_ends < math.inf:
+                    os.write(self._gate, b".")
+                    started = True
+                wakeup.received()
+                for status in self._reap():
+                    self._channel.send(status)
+                wait([self._channel, wakeup.descriptor], min(left, TICK_SECONDS))
+        os.close(self._gate)
+        self.processes.stop(lease_ends, grace)
+
+    def _execute(self, gate: int, launch: Launch) -> NoReturn:
+        try:
+            os.close(self._gate)
+            if os.read(gate, 1):
+                launch.execute()
+        except OSError as error:
+            self._channel.send(error)
+        finally:
+            os._exit(1)
+
+    def _reap(self) -> list[int]:
+        """Reap the children that have exited, and return the command's own wait statuses."""
+        statuses = []
+        with contextlib.suppress(ChildProcessError):
+            while (child := os.waitpid(-1, os.WNOHANG | os.WUNTRACED))[0]:
+                if child[0] == self.pid:
+                    statuses.append(child[1])
+        return statuses
+
+    def _children(self) -> set[int]:
+        self._reap()
+        return children(os.getpid())
 
 
-def children(pid: int) -> set[int]:
-    """A process's children. Empty without Linux's /proc."""
-    found: set[int] = set()
-    with contextlib.suppress(OSError):
-        for thread in os.listdir(f"/proc/{pid}/task"):
-            with contextlib.suppress(OSError), open(f"/proc/{pid}/task/{thread}/children") as listed:
-                found.update(map(int, listed.read().split()))
-    return found
-
-
-class Groups:
-    """A command's process group, and any that its descendants have created, as timeout(1) does.
-
-    The search starts at the processes `roots()`. It spares the holder's group, and daemons, which have left `session`.
-    """
-
-    def __init__(self, group: int, holders_group: int, session: int, roots: Callable[[], set[int]]) -> None:
-        self._groups, self._holders_group, self._session, self._roots = {group}, holders_group, session, roots
-
-    def ended(self) -> bool:
-        self._signal(0)
-        return not self._groups
-
-    def stop(self, lease_ends: float, grace: float) -> None:
-        """Send SIGTERM, and SIGKILL after `grace` seconds, or sooner if less than that would be left of the lease."""
-        kill_at = min(now() + grace, lease_ends - grace)
-        if now() < kill_at:
-            self._signal(signal.SIGTERM)
-            self._signal(signal.SIGCONT)  # a stopped process cannot clean up
-        if not wait_until(self.ended, kill_at):
-            self._signal(signal.SIGKILL)
-
-    def _signal(self, number: int) -> None:
-        pending = self._roots()
-        while pending:
-            with contextlib.suppress(OSError):
-                if os.getsid(pid := pending.pop()) == self._session:
-                    self._groups |= {os.getpgid(pid)} - {self._holders_group}
-                    pending |= children(pid)
-        self._groups = {group for group in self._groups if signal_group(group, number)}
-
-
-def _report() -> None:
-    with contextlib.suppress(BrokenPipeError):
-        os.write(sys.stdout.fileno(), b".")
-
-
-def _keep(grace: float, holders_group: int, session: int) -> None:
-    for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"):
-        signal.signal(getattr(signal, name), signal.SIG_IGN)  # systemd signals every process of a unit
-    _report()  # ready
-    group, lease_ends = 0, math.inf
-    while True:
-        left = lease_ends - 2 * grace - now()
-        if select.select([sys.stdin], [], [], max(0, min(left, TICK_SECONDS)) if group else None)[0]:
-            if not (message := os.read(sys.stdin.fileno(), MESSAGE.size)):
-                break
-            group, lease_ends = MESSAGE.unpack(message)
-        elif left <= 0:
-            break
-    if group:
-        _report()  # giving up
-        Groups(group, holders_group, session, lambda: {group}).stop(lease_ends, grace)
-
-
-if __name__ == "__main__":
-    _keep(float(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]))
+def main(descriptor: int, grace: float) -> None:
+    os.set_inheritable(descriptor, False)
+    channel = Connection(descriptor)
+    signal.signal(signal.SIGCHLD, signal.SIG_DFL)  # if the caller ignores it, exit codes are discarded
+    adopt_orphans()
+    with contextlib.suppress(EOFError, ConnectionError):  # the holder did not get the lock
+        channel.send(os.getpid())  # ready
+        _Command(channel, *channel.recv()).guard(grace)

@@ -7,11 +7,12 @@ import os
 import shutil
 import threading
 
+from . import signals, wait_notice
 from .client import Client
 from .errors import HoldfastError, LockBusy, LockLost, OutcomeUnknown, Unavailable
 from .job import Job
-from .keeper import now
 from .lock import Lock, log
+from .processes import now
 from .progress import say
 
 #: Codes that commands rarely use. The first two are from sysexits.h, and the last two are the shell's.
@@ -37,22 +38,37 @@ def run(client: Client, given: argparse.Namespace) -> int:
     job = Job(min(given.ttl * GRACE_SHARE, MAX_GRACE_SECONDS))
     lock = client.lock(given.key, given.ttl, given.wait)
     try:
-        lock.acquire()
+        with wait_notice.reported(client, given.key, given.timeout if given.timeout_without_wait else None):
+            lock.acquire()
         if lock.remaining < lock.ttl / 2:  # an outage delayed the grant
             lock.renew()
+        job.start(given.program, {"HOLDFAST_FENCING_TOKEN": lock.token}, _lease_ends(lock))
     except LockBusy:
-        return _fail(BUSY, f"the lock {lock.key} has another holder. The command was not run")
+        cause = wait_notice.holder(client, given.key) or "it is busy"
+        return _fail(BUSY, f"the lock {lock.key} has another holder: {cause}. The command was not run")
     except (Unavailable, OutcomeUnknown, LockLost) as error:
         return _fail(UNAVAILABLE, f"{error}. The command was not run")
-    try:
-        job.start(given.program, os.environ | {"HOLDFAST_FENCING_TOKEN": lock.token}, _lease_ends(lock))
-    except OSError as error:
-        with contextlib.suppress(HoldfastError):
+    except (KeyboardInterrupt, OSError) as error:
+        with contextlib.suppress(HoldfastError):  # it may not have been acquired
             lock.release()
-        return _fail(NOT_EXECUTABLE, f"cannot run {program!r}: {error.strerror}. If it is a script, check its #! line")
+        if isinstance(error, OSError):
+            return _fail(NOT_EXECUTABLE, f"cannot run {program!r}: {error}")
+        raise
+    return _hold(lock, job, given)
+
+
+def _hold(lock: Lock, job: Job, given: argparse.Namespace) -> int:
+    """Keep the lock until the job has ended, and return the exit code."""
     holder = _Holder(lock, job, now() + given.hold_at_least)
-    holder.start()
-    code = job.wait()
+    with signals.blocked():  # the main thread must get them all, to forward them in order
+        holder.start()
+    try:
+        code = job.wait()
+    except OSError as error:
+        holder.hold_until = 0
+        holder.finish(given.timeout)
+        problem = f"cannot run {given.program[0]!r}: {error.strerror}"
+        return _fail(NOT_EXECUTABLE, f"{problem}. If it is a script, check its #! line")
     if not job.ended:
         return _fail(LOST, f"cannot stop all of the command's processes. They will outlive the lock {lock.key}")
     holder.finish(given.timeout)
@@ -71,7 +87,7 @@ class _Holder(threading.Thread):
 
     def __init__(self, lock: Lock, job: Job, hold_until: float) -> None:
         super().__init__(daemon=True)
-        self._lock, self._job, self._hold_until = lock, job, hold_until
+        self._lock, self._job, self.hold_until = lock, job, hold_until
         self._finished = threading.Event()
         self.lost = self.released = False
 
@@ -110,12 +126,12 @@ class _Holder(threading.Thread):
                 failing = False
 
     def _release(self) -> None:
-        if (left := self._hold_until - now()) > 0:
+        if (left := self.hold_until - now()) > 0:
             self._lock.ttl = max(left, 1.0)  # long enough to be confirmed
             try:
                 self._lock.renew()
             except LockLost:
-                if now() < self._hold_until:  # otherwise, it has expired as intended
+                if now() < self.hold_until:  # otherwise, it has expired as intended
                     raise
         else:
             self._lock.release()

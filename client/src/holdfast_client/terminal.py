@@ -5,7 +5,7 @@ import os
 import signal
 import time
 
-from .keeper import signal_group
+from .processes import signal_group
 
 
 class Terminal:
@@ -20,6 +20,12 @@ class Terminal:
     def exists(self) -> bool:
         return self._descriptor >= 0
 
+    @property
+    def in_foreground(self) -> bool:
+        with contextlib.suppress(OSError):
+            return os.tcgetpgrp(self._descriptor) == self._own_group
+        return False
+
     def offer(self, group: int) -> None:
         """Put `group` in the foreground, except in a pipeline, where a pager may need the terminal."""
         if os.isatty(0) and os.isatty(1):
@@ -27,12 +33,6 @@ class Terminal:
 
     def take_back(self, group: int) -> bool:
         return self._move(group, self._own_group)
-
-    def take_back_if_abandoned(self) -> None:
-        """Take the terminal from a group that no longer exists, such as that of a command that failed to start."""
-        with contextlib.suppress(OSError):
-            if not signal_group(group := os.tcgetpgrp(self._descriptor), 0):
-                self.take_back(group)
 
     def on_stop(self, group: int, number: int) -> None:
         """The signal `number` has stopped `group`. Give it the terminal if it needs that, or else stop with it."""
