@@ -75,6 +75,43 @@ def test_a_thread_that_lost_its_lease_cannot_use_its_successors(service, key, ot
     assert client.get(key).version == successor
 
 
+@pytest.mark.parametrize("block", [True, False], ids=["with", "acquire"])
+def test_a_competitor_that_knows_of_its_loss_cannot_release_a_later_lease(service, key, other, block):
+    def lose():
+        client.delete(key)
+        with pytest.raises(LockLost):
+            lock.renew()
+        other(lock.acquire)
+
+    client = service.client()
+    lock = client.lock(key, ttl=60, wait=0)
+    with pytest.raises(LockLost):
+        if block:
+            with lock:
+                lose()
+        else:
+            lock.acquire()
+            lose()
+            lock.release()
+    other(lock.release)
+
+
+@pytest.mark.parametrize(
+    ("check", "way"),
+    [
+        pytest.param(check, way, marks=[] if (check, way) == ("recovers", "asyncio") else pytest.mark.long)
+        for check, ways in [
+            ("recovers", ["one thread", "pool", "own pool", "asyncio", "gevent", "gevent pool"]),
+            ("take_turns", ["threads", "pool", "asyncio", "gevent", "fork"]),
+        ]
+        for way in ways
+    ],
+)
+def test_the_contract_holds_however_a_lock_is_shared(service, key, check, way):
+    command = [sys.executable, Path(__file__).parent / "scripts/shared_lock.py", key, check, way]
+    succeeded(subprocess.run(command, env=service.environment(), capture_output=True, text=True))
+
+
 def test_other_threads_can_renew_release_and_leave_the_block(service, key, other):
     client = service.client()
     lock = client.lock(key, ttl=60, wait=0)

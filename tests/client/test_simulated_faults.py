@@ -163,10 +163,10 @@ def test_a_watch_never_goes_backwards_and_ends_on_the_latest_value(seeds):
     assert simulate(workload, seeds) >= {list, str, OutcomeUnknown}
 
 
-@pytest.mark.parametrize(("holds", "poll"), [(False, None), (True, 15)])
-def test_three_polling_contenders_stay_within_the_lowest_default_rate_limit(monkeypatch, holds, poll):
+@pytest.mark.parametrize(("holds", "poll"), [(False, None), (True, 15), (True, None)])
+def test_three_contenders_stay_within_the_lowest_default_rate_limit(monkeypatch, holds, poll):
     world = World(monkeypatch)
-    world.holds = holds
+    world.holds, world.low_limit = holds, True
 
     def replica():
         lock = world.client().lock("k", ttl=30, wait=3600, poll=poll)

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from greenlet import getcurrent, greenlet
+from holdfast.server.waiters import PAUSE_SEC
 from holdfast_client import (
     Client,
     HoldfastError,
@@ -67,6 +68,8 @@ class World:
         self.fault = lambda: self.random.choice(FAULTS) if self.random.random() < fault_rate else ""
         #: Whether the service holds long polls. Older releases do not.
         self.holds = bool(seed % 2)
+        #: Whether it advises a pause after them, as it does if the rate limit is low.
+        self.low_limit = seed % 4 == 3
         self.calls: list[Call] = []
         self._current: dict[greenlet, Call] = {}
         self._events: list[tuple[float, int, Callable[[], object]]] = []
@@ -133,6 +136,8 @@ class World:
         self.sleep(round_trip)
         if held_for:
             responses[0].headers["Preference-Applied"] = headers["Prefer"]
+            if self.low_limit:
+                responses[0].headers["Retry-After"] = str(PAUSE_SEC)
         return responses[0]
 
     def _hold(self, headers: Mapping[str, str]) -> float:

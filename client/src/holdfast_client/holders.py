@@ -3,6 +3,9 @@
 There can be several: a thread may still be working after its lease has expired and another thread has acquired the
 lock. It must not renew or release its successor's lease, or get its fencing token.
 
+A pool's threads, however, take turns working for one holder. If that holder finds its lease lost and then acquires
+another, the thread that acquired the first must act on the replacement in its later tasks.
+
 Thread-safe without a mutex, because a fork or a signal handler could find one held.
 """
 
@@ -12,8 +15,10 @@ import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from . import call_stack
 
-@dataclass
+
+@dataclass(eq=False)
 class Lease:
     """One acquisition.
 
@@ -28,6 +33,8 @@ class Lease:
     released: bool = False
     #: The thread whose renewal found that the lease was lost.
     lost_in: threading.Thread | None = None
+    #: The next lease, if its acquisition began after this one was found lost.
+    replacement: "Lease | None" = None
 
     @property
     def held(self) -> bool:
@@ -50,6 +57,7 @@ class _Holder:
     in_block: bool = False
     leaving: bool = False
     thread: threading.Thread = field(default_factory=threading.current_thread)
+    stack: call_stack.Stack = field(default_factory=call_stack.capture)
 
 
 class Holders:
@@ -57,24 +65,32 @@ class Holders:
         self._holders: list[_Holder] = []
         self._latest = Lease()
 
-    def own(self) -> Lease | None:
-        """The lease that the calling thread is tied to."""
-        for holder in reversed(self._holders.copy()):
-            if holder.thread is threading.current_thread() and (holder.in_block or not holder.lease.released):
-                return holder.lease
-        return None
+    def caller_holds(self) -> bool:
+        """Whether the calling thread is tied to a lease that this process holds."""
+        return any(holder.lease.held and not holder.lease.inherited for holder in self._own())
 
     def current(self) -> Lease:
         """The lease that a call acts on: the thread's own, or else the latest, so that other threads can renew and
         release it.
         """
-        return self.own() or self._latest
+        for holder in reversed(self._own()):
+            lease = self._lease_of(holder)
+            if holder.in_block or not lease.released:
+                return lease
+        return self._latest
 
-    def add(self, lease: Lease) -> None:
-        """Record that the calling thread was granted `lease`.
+    def known_loss(self) -> Lease | None:
+        """The latest lease, if it was found lost."""
+        latest = self._latest
+        return latest if latest.lost_in and not latest.inherited else None
+
+    def add(self, lease: Lease, lost: Lease | None) -> None:
+        """Record that the calling thread was granted `lease`. `lost` was the `known_loss` when it asked for it.
 
         It replaces a lease that this thread had, or found lost.
         """
+        if lost is self._latest:
+            lost.replacement = lease
         self._latest, caller = lease, threading.current_thread()
         running = threading.enumerate()
         for holder in self._holders.copy():
@@ -85,6 +101,12 @@ class Holders:
             elif caller in (holder.thread, holder.lease.lost_in) and not holder.lease.inherited:
                 holder.lease = lease
         self._holders.append(_Holder(lease))
+
+    def release(self, lease: Lease) -> None:
+        lease.released = True
+        for holder in self._holders.copy():
+            if holder.lease is lease and not holder.in_block:
+                self._remove(holder)
 
     def enter_block(self) -> None:
         self._holders.append(_Holder(self.current(), in_block=True))
@@ -103,12 +125,24 @@ class Holders:
             if own
             else next((holder for holder in blocks if not holder.lease.inherited), _Holder(self.current()))
         )
-        self._holders.append(leaving := _Holder(ending.lease, in_block=True, leaving=True))
+        self._holders.append(leaving := _Holder(self._lease_of(ending), in_block=True, leaving=True))
         self._remove(ending)
         try:
             yield leaving.lease
         finally:
             self._remove(leaving)
+
+    def _own(self) -> list[_Holder]:
+        return [holder for holder in self._holders.copy() if holder.thread is threading.current_thread()]
+
+    def _lease_of(self, holder: _Holder) -> Lease:
+        """The holder's lease, or its replacement if the task that acquired it is over, but never another block's."""
+        lease = holder.lease
+        if lease.replacement and not holder.leaving and call_stack.in_another_task(holder.stack):
+            taken = [other.lease for other in self._holders.copy() if holder.in_block and other.in_block]
+            while lease.replacement and lease.replacement not in taken:
+                lease = lease.replacement
+        return lease
 
     def _remove(self, holder: _Holder) -> None:
         with contextlib.suppress(ValueError):  # already gone

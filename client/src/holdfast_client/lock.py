@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Self
 
-from . import keeper, parameters, waiting
+from . import parameters, processes, waiting
 from .errors import (
     ConditionFailed,
     HoldfastError,
@@ -64,14 +64,15 @@ class _Call:
     #: While acquiring: the version last read with another holder's value, and whether the latest long poll was held.
     other_version: str = ""
     waited: bool = False
+    advised_pause: int = 0
 
 
 class Lock:
     """A lock with a lease of `ttl` seconds. Nothing renews it in the background.
 
     Threads that share the object take turns, and each acts on the lease that it acquired. A thread that has none acts
-    on the latest, so it can renew or release for the holder. A forked child does not release its parent's lease by
-    leaving the `with` block.
+    on the latest, so it can renew or release for the holder. The calls of one holder can also go through a thread pool.
+    A forked child does not release its parent's lease by leaving the `with` block.
 
     `token` is the fencing token: a string that is larger with every grant. A paused process or an unplanned failover
     can leave two clients believing that they hold the lock, so the protected resource must refuse a token smaller than
@@ -129,9 +130,9 @@ class Lock:
 
         Raises OutcomeUnknown instead if an attempt was not confirmed. That attempt may block the lock for one `ttl`.
         """
-        if (own := self._holders.own()) and own.held and not own.inherited:
+        if self._holders.caller_holds():
             raise RuntimeError(f"the lock {self._name} is not reentrant")
-        lease = Lease(_unique_value())
+        lease, lost = Lease(_unique_value()), self._holders.known_loss()
         try:
             with self._tracking_writes(call := _Call("acquisition", lease)):
                 lease.token = lease.version = self._wait_for_grant(call)
@@ -140,7 +141,7 @@ class Lock:
             log.warning("Holdfast was unavailable or rate-limited, so the lock may be free: %s", error)
             raise
         lease.value = _unique_value()
-        self._holders.add(lease)
+        self._holders.add(lease, lost)
         return lease.token
 
     def renew(self) -> None:
@@ -171,7 +172,7 @@ class Lock:
         """
         lease = self._holders.current()
         version, in_time = lease.version if lease.held else "", _remaining(lease) > 0
-        lease.released = True
+        self._holders.release(lease)
         with self._tracking_writes(call := _Call("release", lease)):
             for _ in range(ATTEMPTS):
                 if not version:
@@ -229,7 +230,10 @@ class Lock:
                 raise failure
             if call.waited:
                 polling_since = now
-            pause = 0 if call.waited else waiting.poll_pause(now - polling_since, self._poll)
+                # a long poll and its pause need not take longer than a pause between polls
+                pause = min(call.advised_pause, max(0.0, self._poll - waiting.MAX_HOLD_SECONDS))
+            else:
+                pause = waiting.poll_pause(now - polling_since, self._poll)
             time.sleep(min(deadline - now, pause + (limited.retry_after if limited else 0)))
 
     def _take_if_free(self, call: _Call, deadline: float) -> str:
@@ -243,8 +247,11 @@ class Lock:
             condition = {"If-None-Match": f'"{call.other_version}"' if call.wrote else "*"}
             response = waiting.long_poll(self._until(deadline), self.key, condition, deadline - time.monotonic())
         call.waited = bool(response and response.held)
+        call.advised_pause = response.advised_pause if response else 0
         if response and response.status == 304:
             return ""
+        if call.advised_pause:  # every handover wakes all waiters, so the losers must back off
+            call.waited = False
         entry = entry_of(self.key, response) if response else self._until(deadline).get(self.key)
         if entry and entry.value != call.lease.value:
             call.other_version = entry.version
@@ -292,7 +299,7 @@ class Lock:
 
 def _lease_clock() -> float:
     """Seconds on a clock that runs while the machine is suspended, which `time.monotonic` does only on Windows."""
-    return keeper.now() if hasattr(time, "clock_gettime") else time.monotonic()
+    return processes.now() if hasattr(time, "clock_gettime") else time.monotonic()
 
 
 def _remaining(lease: Lease) -> float:
