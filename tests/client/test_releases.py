@@ -42,6 +42,14 @@ RELEASES: dict[str, list[Difference]] = {
             ),
         ),
     ],
+    "5821e37e": [  # 0.4.0
+        Difference(
+            "test_lock_command.py",
+            "keeper.children(holder.pid) - {command}",
+            "[pid for pid in keeper.children(holder.pid) if command in keeper.children(pid)]",
+            "The test looks for the internal keeper process, which is now the command's parent.",
+        ),
+    ],
 }
 #: The helper modules that the releases' tests import, by their names then.
 HELPERS = {
@@ -77,7 +85,10 @@ def run_tests(release: str, place: Path, *arguments: str) -> subprocess.Complete
         place,
     ]
     env = os.environ | {"CLIENT_KEYS": KEYS, "PYTEST_ADDOPTS": "", "HOLDFAST_REQUIRE_PROGRAMS": "1"}
-    done = subprocess.run([*command, *arguments], cwd=place, env=env, capture_output=True, text=True)
+    # without a terminal, on which SIGINT would count as Ctrl-C
+    done = subprocess.run(
+        [*command, *arguments], cwd=place, env=env, capture_output=True, text=True, start_new_session=True
+    )
     print(done.stdout.strip().rpartition("\n")[2])
     return done
 

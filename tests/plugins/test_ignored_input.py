@@ -102,7 +102,7 @@ def test_shipped_inventories_get_no_warning(name):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("commit", ["f06a5c5", "78c018f", "76714929", "f1c6e9dd"])
+@pytest.mark.parametrize("commit", ["f06a5c5", "78c018f", "76714929", "f1c6e9dd", "5821e37e"])
 def test_released_inventories_get_no_warning(commit, tmp_path):
     export(f"{commit}:inventories/production", tmp_path)
     assert warnings(tmp_path) == []

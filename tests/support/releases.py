@@ -5,7 +5,7 @@ from pathlib import Path
 
 from tests.support import ROOT
 
-LAST_RELEASE = "f1c6e9dd"
+LAST_RELEASE = "5821e37e"
 
 
 def export(release: str, directory: Path, *paths: str) -> Path:

@@ -271,7 +271,7 @@ def test_10_the_release_serves_all_data_without_a_failover(user):
     back_up(user, SERVERS)
 
 
-def test_11_a_token_is_revoked_although_the_release_does_not_reload(user, tmp_path):
+def test_11_a_token_is_revoked_after_the_rollback(user, tmp_path):
     def statuses() -> set[int]:
         urls = [f"{edge[mode]}/read/no-such-key" for edge in user.edges for mode in PORTS] * 2
         return {user.client(None).get(url, headers=headers, timeout=5).status_code for url in urls}
