@@ -39,14 +39,13 @@ class Keeper:
         self.channel, theirs = Pipe()
         #: Whether `statuses` has found that the keeper has died, or has stopped the command and exited.
         self.gone = False
-        with theirs:
+        with theirs, signals.blocked():
             os.set_inheritable(theirs.fileno(), True)
             arguments = [os.path.dirname(__file__), str(theirs.fileno()), str(grace)]
             self.process = subprocess.Popen(
                 [sys.executable, "-I", "-S", "-c", PROGRAM, *arguments],
                 close_fds=False,  # pass on the caller's descriptors; our own are not inheritable
-                # This also avoids posix_spawn, after which the command would inherit two ignored signals of glibc's.
-                preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals()),
+                preexec_fn=lambda: None,  # avoids glibc's posix_spawn, which leaves two signals ignored for the command
             )
         self._reply()
 
