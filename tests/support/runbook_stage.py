@@ -338,8 +338,9 @@ def use_real_tasks(stage, role, *task_files):
     place, source = stage.place / "roles" / role, ROOT / "roles" / role
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
-    if (source / "library").exists() and not (place / "library").exists():
-        (place / "library").symlink_to(source / "library")
+    for directory in ("files", "library"):
+        if (source / directory).exists() and not (place / directory).exists():
+            (place / directory).symlink_to(source / directory)
     for name in task_files:
         shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
 

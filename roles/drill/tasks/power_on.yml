@@ -1,7 +1,7 @@
 - name: Power on the host
   ansible.builtin.command:
     argv: >-
-      {{ ['flock', '--close', '--shared', '--timeout=300', drill_directory]
+      {{ __drill_processes + ['after', drill_directory, '300']
       + (drill_power_on_command or 'false') | split + [inventory_hostname] }}
   register: __drill_powered_on
   delegate_to: localhost

@@ -6,9 +6,8 @@
     - name: Start the probe
       ansible.builtin.shell:
         cmd: >-
-          nohup setsid {{ (__drill_measuring_run + __drill_options) | map('quote') | join(' ') }}
-          > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1 < /dev/null &
-          echo $! > {{ (drill_directory ~ '/probe.pid') | quote }}
+          {{ (__drill_processes + ['start', drill_directory ~ '/probe.pid'] + __drill_measuring_run + __drill_options)
+          | map('quote') | join(' ') }} > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1
         executable: /bin/bash
       vars:
         __drill_options:

@@ -13,9 +13,9 @@
           shopt -s nullglob
           run={{ drill_directory | quote }}
           # The probe of an aborted drill may still be writing. It locks its log until it ends.
-          if [ -e "$run/probe.pid" ] && [ -e "$run/probe.jsonl" ] &&
-            ! flock --shared --nonblock "$run/probe.jsonl" true; then
-            kill "$(cat "$run/probe.pid")" && flock --shared --timeout 10 "$run/probe.jsonl" true && rm "$run/probe.pid"
+          ends_within() { {{ __drill_processes | map('quote') | join(' ') }} after "$run/probe.jsonl" "$1"; }
+          if [ -e "$run/probe.pid" ] && [ -e "$run/probe.jsonl" ] && ! ends_within 0; then
+            kill "$(cat "$run/probe.pid")" && ends_within 10 && rm "$run/probe.pid"
           fi
           paths=()
           for directory in "$run" {{ __drill_other_runs }}; do

@@ -41,7 +41,7 @@
 - name: Power off the hosts
   ansible.builtin.command:
     argv: >-
-      {{ ['setsid', '--wait', 'flock', '--close', drill_directory] + drill_power_off_command | split + drill_hosts }}
+      {{ __drill_processes + ['hold', drill_directory] + drill_power_off_command | split + drill_hosts }}
   delegate_to: localhost
   become: false
   run_once: true

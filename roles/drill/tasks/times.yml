@@ -4,9 +4,8 @@
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_times_file | quote }}
-      nohup setsid {{ (__drill_run + __drill_times_options) | map('quote') | join(' ') }} \
-        > {{ (drill_directory ~ '/times.log') | quote }} 2>&1 < /dev/null &
-      echo $! > {{ __drill_times_file | quote }}.pid
+      {{ (__drill_processes + ['start', __drill_times_file ~ '.pid'] + __drill_run + __drill_times_options)
+         | map('quote') | join(' ') }} > {{ (drill_directory ~ '/times.log') | quote }} 2>&1
     executable: /bin/bash
   vars:
     __drill_times_options:

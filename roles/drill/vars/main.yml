@@ -4,6 +4,7 @@ __drill_python:
   - "{{ ansible_playbook_python }}"
   - -m
   - holdfast
+__drill_processes: ["{{ ansible_playbook_python }}", -IS, "{{ role_path }}/files/processes.py"]
 __drill_file: "{{ drill_directory }}/probe.jsonl"
 __drill_client_arguments: >-
   {{ ['--ca-file', drill_ca_file, '--token-file', drill_authorization_file]

@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import pytest
+from holdfast.probe import schedule
 
 from tests.support import ROOT
 from tests.support.plays import run_play
@@ -24,6 +25,9 @@ class Site:
         self.node, self.place, self.urls = cluster.nodes["db_g1"].client(), place, {}
         leaf = certificate(place, authority(place, "ca"), "edge", "IP:127.0.0.1")
         (place / "edge.pem").write_text("".join(part.read_text() for part in leaf))
+        (place / "bin").mkdir()
+        for missing_on_macos in ("flock", "setsid"):
+            write_program(place / "bin" / missing_on_macos, "#!/bin/sh\nexit 127\n")
         (place / "token").write_text(TOKENS["boss"])
         config = ["global", "maxconn 500", "defaults", "timeout connect 5s", "timeout client 60s", "timeout server 60s"]
         for mode, app in self.apps.items():
@@ -50,7 +54,7 @@ class Site:
             {"ansible.builtin.include_role": {"name": "drill", "tasks_from": entry}, "vars": variables | more}
             for entry in entries
         ]
-        done = run_play(self.place, {"tasks": tasks}, *options, PATH=path + os.environ["PATH"])
+        done = run_play(self.place, {"tasks": tasks}, *options, PATH=f"{path}{self.place}/bin:{os.environ['PATH']}")
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout
 
@@ -113,3 +117,8 @@ def test_a_probe_that_does_not_stop_fails_the_drill(site, tmp_path):
         (tmp_path / "probe.pid").write_text(str(stuck.pid))
         assert f"kill -KILL {stuck.pid}" in site.play(tmp_path, "end", code=2, path=f"{tmp_path}:")
     assert (tmp_path / "probe.pid").exists()
+
+
+def test_the_probe_does_without_linuxs_scheduler_calls(monkeypatch):
+    monkeypatch.delattr(os, "sched_setscheduler")
+    assert schedule.request_realtime() == schedule.NORMAL

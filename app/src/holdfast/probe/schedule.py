@@ -25,7 +25,7 @@ def request_realtime() -> str:
     """
     try:
         os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(1))
-    except OSError:
+    except (OSError, AttributeError):  # macOS has no such call
         return NORMAL
     return REALTIME
 
