@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from holdfast_cli.deploy import init
+from holdfast_ops.runbook import guardian
 
 from tests.support import ROOT
 from tests.support.containers import CLUSTER_LOGIN, app_instance, redis_cli
@@ -152,3 +153,23 @@ def test_the_drill_is_refused_while_another_zone_is_down(sites):
     assert (code, record["failed_phase"], record["fault"]) == (2, "phase 2 Preflight", None) and "db_g3" in output, (
         output
     )
+
+
+def test_a_drill_that_ansible_runner_cancels_brings_the_zone_back(sites, tmp_path):
+    (tmp_path / "env").mkdir()
+    given = {"drill": True, "drill_zone": 1, "fault": "power", "drill_outage_seconds": 600, "reason": "on loopback"}
+    (tmp_path / "env/extravars").write_text(json.dumps(given))
+    where = [f"--project-dir={ROOT}", f"--inventory={sites.place}/prod", "--playbook=runbooks/zone_drill.yml"]
+    env = {"PATH": f"{sites.place}:{PATH}", "LC_ALL": "C.UTF-8", "HOME": str(tmp_path)}
+    powered = sites.place / "h1.pid"
+    with subprocess.Popen(["ansible-runner", "run", tmp_path, *where], env=env, stdin=subprocess.DEVNULL) as runner:
+        try:
+            wait_for("the fault", lambda: runner.poll() is not None or not powered.exists(), 300)
+            assert runner.poll() is None
+        finally:
+            runner.terminate()
+    run = max(sites.place.glob("evidence/*-zone_drill"))
+    wait_for("the rollback", lambda: not guardian.guardian_pid(run), 300)
+    assert "INCOMPLETE" not in (run / guardian.LOG).read_text()
+    assert powered.exists()
+    assert not list(sites.place.glob("h*.lock"))

@@ -115,6 +115,7 @@ GROUPS = {
         long("molecule/tests/firewall"),
         long("molecule/tests/zone_loss"),
         [*LAB, "drill", "--zone", "b"],
+        proof("runner_drills"),
     ),
     "mistakes": with_witness("wrong inventory values under load; competing and killed deployments", proof("mistakes")),
     "failover": on_new_lab(

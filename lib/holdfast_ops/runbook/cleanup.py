@@ -5,11 +5,14 @@ No play runs after one that failed, so each of these is a new Ansible process wi
 variables.
 """
 
+import contextlib
 import dataclasses
+import fcntl
 import json
 import re
 import shlex
 import subprocess
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -144,6 +147,8 @@ class Rollback:
 
     def _play(self, *options: str) -> int | None:
         with (self.directory / LOG).open("a") as output:
+            with contextlib.suppress(OSError):  # the process inherits this lock, for wait_for_rollback
+                fcntl.flock(output, fcntl.LOCK_SH | fcntl.LOCK_NB)
             self.process = self.launcher.start(
                 "ansible-playbook", [str(self.directory / PLAYBOOK), *options], output, detached=self.drill
             )
@@ -152,6 +157,17 @@ class Rollback:
     def _output(self) -> str:
         log = self.directory / LOG
         return log.read_text(errors="replace") if log.is_file() else ""
+
+
+def wait_for_rollback(directory: Path) -> None:
+    """Wait for a rollback that the drill in `directory` started before it was killed, if there is one."""
+    deadline = time.monotonic() + DRILL_ROLLBACK_SECONDS
+    with contextlib.suppress(OSError), (directory / LOG).open("r+") as log:
+        while time.monotonic() < deadline:
+            with contextlib.suppress(BlockingIOError):
+                fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                return
+            time.sleep(0.2)
 
 
 def _errors(output: str) -> list[str]:

@@ -54,13 +54,6 @@ def lines(value: Any) -> list[str]:
     ]
 
 
-def is_attended() -> bool:
-    """Whether someone could see a prompt and answer it."""
-    with contextlib.suppress(OSError):
-        return os.tcgetpgrp(0) == os.getpgrp() and (os.isatty(1) or os.isatty(2))
-    return False
-
-
 class Console:
     """Prints progress.
 

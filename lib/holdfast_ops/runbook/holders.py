@@ -6,6 +6,8 @@ import socket
 
 from holdfast.region.lock_json import LockHolder
 
+from .guardian import guardian_pid
+
 
 def operator() -> str:
     return f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
@@ -27,4 +29,10 @@ def dead_runs(lock: LockHolder, holder: str, runbook: str = "") -> list[str]:
     return []
 
 
-FILTERS = {"dead_runs": dead_runs}
+def rollback_pid(lock: LockHolder, evidence_directory: str) -> int:
+    """The process on this machine that is rolling back the lock's run, a killed drill; 0 if there is none."""
+    pid = guardian_pid(f"{evidence_directory}/{lock['run']}") if lock.get("run") else 0
+    return pid if pid and dead_runs(lock, lock["holder"]) else 0
+
+
+FILTERS = {"dead_runs": dead_runs, "rollback_pid": rollback_pid}

@@ -32,6 +32,10 @@ class Locks:
         hosts, self.provisional = self.provisional.intersection(self.held), set()
         return {host: message for host, message in self._set("renewed", hosts).items() if message}
 
+    def lost(self) -> list[str]:
+        """Renew the lock. Returns the hosts that answer that it is no longer this run's."""
+        return [host for host, message in self._set("renewed", self.held).items() if "has lost the lock" in message]
+
     def release(self) -> None:
         """Afterwards, `held` has only the hosts on which that failed."""
         self.held = {host: self.held[host] for host in self._set("free", self.held)}

@@ -25,7 +25,7 @@ class CurrentRun(TypedDict, total=False):
     pid: int
     gate: bool  # confirms that no phase starts after a failed one
     given: list[str]  # the names of the -e variables
-    attended: bool  # whether it runs on a terminal
+    attended: bool  # whether someone could answer a prompt
 
 
 def now() -> str:

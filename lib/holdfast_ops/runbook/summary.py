@@ -8,7 +8,7 @@ from holdfast.evidence.record_json import RunRecord
 Row = tuple[str, str]
 #: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads
 #: them.
-UNLISTED = ("record.json", "report.html", "probe.*", "group_vars", "callback_plugins")
+UNLISTED = ("record.json", "report.html", "probe.*", ".guardian", "group_vars", "callback_plugins")
 
 
 def rows(record: RunRecord, directory: Path) -> list[Row]:

@@ -6,21 +6,22 @@ HOLDFAST_RUN, which Ansible's workers inherit. evidence/<UTC timestamp>-<runbook
 on, so even a killed run leaves a record.
 
 A run that fails before phase 5 Switch is rolled back. So is an interrupted drill; other interrupted runs are left to be
-resumed.
+resumed. If a drill is killed, its guardian process handles that as an interruption.
 """
 
 import atexit
 import contextlib
 import datetime
 import functools
+import io
 import json
 import os
 import re
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from ansible import context
 from ansible.errors import AnsibleError
@@ -41,13 +42,16 @@ from . import (
     holders,
     locks,
     operator_key,
+    prompt,
     record,
+    runners,
     stop,
     summary,
 )
 from .child import Launcher
-from .console import Console, is_attended
+from .console import Console
 from .gate import CLOSE, PHASE, PREPARE, RELEASE, SWITCH, Gate, phase_number
+from .guardian import Guardian, LogDisplay
 from .record import HIDDEN, CurrentRun, Phase, Task, now, without_secrets
 from .signals import Signals
 
@@ -87,6 +91,15 @@ def define_renamed_outputs(playbook: Any) -> None:
     playbook.get_plays()[0].get_variable_manager()._inventory.groups["all"].vars.update(aliases)
 
 
+class Progress(NamedTuple):
+    """What a drill's guardian needs besides record.json."""
+
+    phases: list[Phase]
+    phase: Phase | None
+    undo: list[cleanup.Undo]
+    locks: dict[str, locks.LockFile]
+
+
 class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
     """Follows one run; does nothing for playbooks outside a directory named runbooks."""
 
@@ -106,6 +119,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
         self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
         self.gate = Gate()
+        self.guardian: Guardian[Progress] | None = None
         self.closed = self.done = False
 
     # Ansible's callback events.
@@ -132,7 +146,6 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.console = Console(self._display)
         passwords.copy_into(self.launcher.passwords)
         runbook_gate.install(self._admit, self._passed)
-        self._start_module = functools.partial(cleanup.start_module, self.launcher, self.console.warning)
         given = dict(load_extra_vars(playbook._loader))
         self.run = {
             "name": f"{stamp}-{path.stem}",
@@ -141,7 +154,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             "pid": os.getpid(),
             "gate": True,
         }
-        self.run |= {"given": sorted(given), "attended": is_attended()}
+        self.run |= {"given": sorted(given), "attended": prompt.is_attended()}
         self.locks = locks.Locks(self.run["name"], self._start_module)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
@@ -151,6 +164,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.console.progress(f"Running {path.stem}. Ansible's output goes to {self.console.log}")
         self.signals = Signals()
         atexit.register(self._exiting)
+
+    def _start_module(
+        self, hosts: list[str], become: bool, module: str, given: dict[str, str]
+    ) -> Callable[[], cleanup.ModuleFailures]:
+        return cleanup.start_module(self.launcher, self.console.warning, hosts, become, module, given)
 
     def _read_arguments(self, playbook: Any, path: Path) -> None:
         """Check the -e arguments and normalize them in place.
@@ -366,6 +384,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
     def _on_role_data(self, host: str, data: dict[str, Any], become: bool) -> None:
         self.gate.skip_to = data.get("skip_to_phase", self.gate.skip_to)
+        if question := data.get("ask"):
+            self._ask(question["text"], question["seconds"])
         if path := data.get("lock_file"):
             self.locks.held[host] = locks.LockFile(become, path)
         if opened := data.get("open"):
@@ -377,6 +397,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
                 self.record_file = Path(opened["directory"]) / self.run["name"] / "record.json"
                 self.record_file.parent.mkdir(parents=True)
                 if opened["drill"]:
+                    self._start_guardian(self.record_file.parent)
                     heartbeat.start(self.record_file.parent)
                 self.record["previous_run"] = record.previous(self.record_file.parent)
                 key = operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
@@ -398,6 +419,14 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             if name in measured:
                 self.record[name] = measured[name]
         self._write()
+
+    def _ask(self, question: str, seconds: float) -> None:
+        """Role `evidence` reads the answer from the environment."""
+        os.environ.pop("HOLDFAST_ANSWER", None)
+        self.console.status()
+        os.environ["HOLDFAST_ANSWER"] = prompt.ask(question, seconds, self.console.say)
+        if self.task:  # the operator's time is not Ansible's overhead
+            self.task.is_overhead, self.task.last = False, time.monotonic()
 
     # Bookkeeping.
 
@@ -435,6 +464,8 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
     def _write(self) -> None:
         if not self.record_file:
             return
+        if self.guardian:
+            self.guardian.update(Progress(self.phases, self.phase, self.undo, self.locks.held))
         failed_phase = self.stop.number if self.stop else None
         self.record["phases"] = [phase.report(phase.number == failed_phase) for phase in self.phases]
         if self.unreachable:
@@ -459,7 +490,43 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
                 if not self.done:
                     self._interrupted()
         finally:
+            if self.guardian:
+                self.guardian.dismiss()
             self.signals.reraise()
+
+    def _start_guardian(self, directory: Path) -> None:
+        obstacle = runners.rollback_obstacle()
+        try:
+            self.guardian = Guardian(directory, self._killed)
+        except OSError as error:
+            obstacle = f"its guardian process did not start ({error.strerror})"
+        if obstacle:
+            self.console.warning(
+                f"Cancelling this job may NOT roll the drill back, because {obstacle}. That can leave an outage, "
+                'so let the drill finish. See "If a drill stops" in docs/drills.md.'
+            )
+
+    def _killed(self, progress: Progress) -> None:
+        """Runs in the guardian's process, whose copy of this object dates from phase 1 Open."""
+        assert self.record_file
+        os.environ.pop("HOLDFAST_LOG", None)
+        sys.stdout = io.StringIO()  # like Display, the inherited one may be locked
+        self.console = Console(LogDisplay())
+        self.phases, self.phase, self.undo, self.locks.held = progress
+        self.record = json.loads(self.record_file.read_text())
+        self.console.say("The drill was killed.")
+        self._stop_drill()
+        cleanup.wait_for_rollback(self.record_file.parent)
+        if self.record["verdict"] != "interrupted":  # it had finished, including any rollback
+            self.locks.release()
+        elif self.undo and (lost := self.locks.lost()):  # a rollback could lift the fence of a real failover
+            cause = f"The run was killed. It was not rolled back, because it had lost the lock on {', '.join(lost)}."
+            self.record["stopped"] = cause
+            self.console.say(cause)
+            self._finish("interrupted")
+            self._release_lock()
+        else:
+            self._interrupted()
 
     def _interrupted(self) -> None:
         """Record a run whose process is exiting early, and clean up. The lock is kept if a step may be half done."""

@@ -25,6 +25,7 @@ from holdfast_cli.progress import Report
 from holdfast_client import Client, ConditionFailed
 from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
+from holdfast_ops.runbook import guardian
 
 from tests.support import ROOT
 from tests.support.alert_sink import Sink
@@ -218,6 +219,7 @@ def test_the_isolation_ends_without_the_control_machine(user):
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.process_options) as run:
         wait_on_lab("the site is isolated", lambda: run.poll() is not None or not user.reaches(THIRD), 240)
         assert run.poll() is None
+        os.kill(int((user.last_drill() / guardian.PID_FILE).read_text()), signal.SIGKILL)
         os.killpg(run.pid, signal.SIGKILL)
     os.kill(int((user.last_drill() / "probe.pid").read_text()), signal.SIGKILL)
     assert "db_g3" in user.run_cli(*drill(FIRST), fails=True)

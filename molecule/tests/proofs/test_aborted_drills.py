@@ -12,6 +12,7 @@ import subprocess
 import time
 
 import pytest
+from holdfast_ops.runbook import guardian
 
 from tests.support import ROOT
 from tests.support.lab.applications import Application, holdfast_client, lab_dns
@@ -82,6 +83,7 @@ class Scene:
 
     def lose_control_machine(self):
         """The process that renews the silences survives this, and must notice by itself."""
+        os.kill(int((self.directory / guardian.PID_FILE).read_text()), signal.SIGKILL)
         os.killpg(self.process.pid, signal.SIGKILL)
         os.kill(int((self.directory / "probe.pid").read_text()), signal.SIGKILL)
         self.process.wait()

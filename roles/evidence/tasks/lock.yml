@@ -9,6 +9,15 @@
   register: __evidence_found
   check_mode: false
 
+# Even take_over_lock does not skip this: the rollback could lift a fence that this run relies on.
+- name: Check that no killed drill is being rolled back
+  ansible.builtin.fail:
+    msg: >-
+      The drill {{ __evidence_found.lock.run }} was killed, and is being rolled back: see guardian.log and put_back.log
+      in {{ evidence_directory }}/{{ __evidence_found.lock.run }}. Run this command again when that has ended.
+      To abandon the rollback: kill {{ __evidence_found.lock | rollback_pid(evidence_directory) }}
+  when: __evidence_found.lock | rollback_pid(evidence_directory) > 0
+
 - name: Tell the engine which lock to release if the run is interrupted
   ansible.builtin.set_stats:
     data:
