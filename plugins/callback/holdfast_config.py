@@ -12,12 +12,15 @@ author: Holdfast
 """
 
 import os
+import re
 import runpy
 import shlex
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from ansible import constants
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.callback import CallbackBase
 
 runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
@@ -51,6 +54,16 @@ def unmet_requirements() -> list[str]:
     return [requirement for requirement, holds in met.items() if not holds]
 
 
+def host_key_warnings() -> Iterator[str]:
+    """Name the environment variables that turn off host key checking. ansible-runner sets the first unasked."""
+    for name in ("ANSIBLE_HOST_KEY_CHECKING", "ANSIBLE_SSH_HOST_KEY_CHECKING"):
+        if not boolean(os.environ.get(name, True), strict=False):
+            yield f"The environment turns off SSH host key checking. Set {name}=True."
+    for name in ("ANSIBLE_SSH_ARGS", "ANSIBLE_SSH_COMMON_ARGS", "ANSIBLE_SSH_EXTRA_ARGS"):
+        if option := re.search(r"StrictHostKeyChecking\W+(no|off|false)", os.environ.get(name, ""), re.IGNORECASE):
+            yield f"The environment turns off SSH host key checking. Remove {option[0]} from {name}."
+
+
 class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "notification"
@@ -67,13 +80,8 @@ class CallbackModule(CallbackBase):
                 f"or use Holdfast's configuration: export ANSIBLE_CONFIG={shlex.quote(str(ROOT / 'ansible.cfg'))}"
             )
             raise SystemExit(2)  # Ansible turns any other exception into a warning
-        if (
-            constants.DEFAULT_STDOUT_CALLBACK == "awx_display"
-            and os.environ.get("ANSIBLE_HOST_KEY_CHECKING") == "False"
-        ):
-            self._display.warning(
-                "ansible-runner turns off SSH host key checking. Set ANSIBLE_HOST_KEY_CHECKING=True in its environment."
-            )
+        for warning in host_key_warnings():
+            self._display.warning(warning)
         if is_tested():
             play_settings.apply(plays, self._display.warning)
 

@@ -18,6 +18,7 @@ from holdfast_ops.errors import Problem
 from .. import ansible_warnings
 from ..smoke_test import Client, Edge
 from . import given_secrets, host_checks
+from .ansible_variables import PLAIN_OUTPUT
 from .ssh import Way
 
 if TYPE_CHECKING:
@@ -95,7 +96,12 @@ def evaluate(
             pipes.append(reader)
             command.append(f"--vault-id={key.vault_id}@/dev/fd/{reader}")
         done = subprocess.run(
-            command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, pass_fds=pipes
+            command,
+            env=environment | PLAIN_OUTPUT,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            pass_fds=pipes,
         )
     if on_stderr:
         on_stderr(done.stderr)

@@ -19,7 +19,7 @@ from holdfast_ops.version import version
 
 from ..playbook import COLLECTIONS, with_progress
 from ..progress import answered
-from . import init, kit, move_state, report, site, upkeep
+from . import ansible_variables, init, kit, move_state, report, site, upkeep
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
@@ -146,7 +146,14 @@ def _playbook(name: str, rest: list[str]) -> int:
         if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
             return code
         rest = [word for word in rest if word != "--accept-host-keys"]
+        _warn_of_plain_site("the inventory could not be evaluated")
+    elif playbook.stem == "site" and (names := site.other_variables()) and not OFFLINE_OPTIONS & set(rest):
+        _warn_of_plain_site(f"the environment sets {', '.join(names)}")
     return _play(playbook, rest)
+
+
+def _warn_of_plain_site(reason: str) -> None:
+    print(f"WARNING: site skips its host checks and smoke test, because {reason}.", file=sys.stderr)
 
 
 def _runbook(name: str, rest: list[str]) -> None:
@@ -155,7 +162,7 @@ def _runbook(name: str, rest: list[str]) -> None:
         _check_quoting(runbook, rest)
         if runbook.stem == "recover":
             rest = kit.trust_new_hosts(rest, os.environ | _environment(rest))
-        _keep_callback()
+        _drop_unfit_variables()
         os.environ["HOLDFAST_COMMAND"] = f"{NAME} run {runbook.stem} {shlex.join(rest)}"
         if "ANSIBLE_STDOUT_CALLBACK" not in os.environ:
             log = paths.RUN_LOGS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{runbook.stem}.log"
@@ -220,17 +227,10 @@ def _check_quoting(runbook: Path, arguments: list[str]) -> None:
         raise Problem(cause, f"{NAME} run {runbook.stem} {shlex.join(fixed)}", code=2)
 
 
-def _keep_callback() -> None:
-    """Add our callback to the user's ANSIBLE_CALLBACK* variables, which override ansible.cfg.
-
-    The callback stops Ansible from rendering arguments such as `reason` and `key` as templates.
-    """
-    for name, ours in (
-        ("ANSIBLE_CALLBACKS_ENABLED", ",holdfast_evidence"),
-        ("ANSIBLE_CALLBACK_PLUGINS", f":{paths.ROOT}/plugins/callback"),
-    ):
-        if name in os.environ:
-            os.environ[name] = os.environ[name] + ours if os.environ[name] else ours[1:]
+def _drop_unfit_variables() -> None:
+    for name in ansible_variables.NOT_FOR_RUNBOOKS:
+        if os.environ.pop(name, ""):
+            print(f"WARNING: runbooks ignore {name}.", file=sys.stderr)
 
 
 def _play(playbook: Path, arguments: list[str]) -> NoReturn:
@@ -257,4 +257,4 @@ def _environment(arguments: list[str]) -> dict[str, str]:
         and os.access(PASSWORD, os.R_OK)
     ):
         ours["ANSIBLE_VAULT_PASSWORD_FILE"] = str(PASSWORD)
-    return ours | COLLECTIONS
+    return ours | COLLECTIONS | ansible_variables.extended(os.environ)

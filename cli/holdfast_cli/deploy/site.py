@@ -19,13 +19,19 @@ from holdfast_ops.errors import Problem
 
 from .. import playbook, smoke_test
 from ..progress import Report
-from . import given_secrets, host_checks, host_keys, ssh, ssh_failures
+from . import ansible_variables, given_secrets, host_checks, host_keys, ssh, ssh_failures
 from .inventory import Inventory, read_inventory
 from .ssh import Seen
 
 #: If any other ANSIBLE_* variable is set, the user is customizing Ansible and gets plain ansible-playbook with its own
 #: output.
-SUPPORTED_VARIABLES = {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_INVENTORY", "ANSIBLE_CONFIG"}
+SUPPORTED_VARIABLES = {
+    "ANSIBLE_VAULT_PASSWORD_FILE",
+    "ANSIBLE_INVENTORY",
+    "ANSIBLE_CONFIG",
+    *playbook.COLLECTIONS,
+    *ansible_variables.SEARCH_PATHS,
+}
 #: ansible-playbook's exit codes for a failed task, an unreachable host and Ctrl-C.
 FAILED, UNREACHABLE, INTERRUPTED = 2, 4, 99
 #: The smoke test's key. Its prefix is reserved for drills, and is ignored when regions are compared.
@@ -38,6 +44,10 @@ Try next:
   curl --cacert {ca} -H "Authorization: Bearer $(cat {token})" -X PUT -d hello {edge}/v1/kv/greeting
   {name} health{where}    # check the health of every zone
   {name} verify{where}    # run the production checklist"""
+
+
+def other_variables() -> list[str]:
+    return sorted({name for name in os.environ if name.startswith("ANSIBLE_")} - SUPPORTED_VARIABLES)
 
 
 def understood(words: Sequence[str]) -> argparse.Namespace | None:
@@ -53,7 +63,7 @@ def understood(words: Sequence[str]) -> argparse.Namespace | None:
         given, others = parser.parse_known_args(words)
     except argparse.ArgumentError:
         return None
-    others += sorted({name for name in os.environ if name.startswith("ANSIBLE_")} - SUPPORTED_VARIABLES)
+    others += other_variables()
     if given.accept_host_keys and others:
         raise Problem(
             f"--accept-host-keys cannot be combined with {others[0]}",
