@@ -129,6 +129,12 @@
         tasks_from: observe
       when: drill | default(false) | bool and drill_fault != 'power'
 
+    - name: Check that SSH would outlast a partition
+      ansible.builtin.include_role:
+        name: drill
+        tasks_from: tunnel
+      when: drill | default(false) | bool and drill_fault == 'partition'
+
     - name: Set up the drill
       ansible.builtin.include_role:
         name: drill

@@ -94,6 +94,12 @@ def test_a_refused_drill_neither_silences_nor_breaks_anything(drill, fault, obst
 
 
 @long
+def test_a_partition_is_refused_if_it_would_cut_a_tunnel(drill):
+    done = drill("partition", broken="drill/tunnel")
+    assert (done.code, done.records[0]["fault"], done.undone, done.unlocked) == (2, None, [], True), done.output
+
+
+@long
 def test_a_standby_that_loses_a_host_during_the_checks_is_not_drilled(drill):
     done = drill("partition", to="east", confirm="east", lost_at=["region/can_serve", "b1"])
     assert (done.code, done.records[0]["fault"], done.undone) == (2, None, []) and "drill/standby" in done.steps, (

@@ -125,6 +125,15 @@ def test_only_a_dry_run_works_unless_drills_are_allowed(sites):
     assert code == 2 and "drills_allowed: true" in output, output
 
 
+def test_a_partition_is_refused_only_if_it_would_cut_ssh(sites, monkeypatch):
+    monkeypatch.setenv("SSH_CONNECTION", "127.0.0.1 40000 127.0.0.1 22")
+    code, output, _ = sites.drill("--check", fault="partition")
+    assert code == 0, output
+    relayed = {"ansible_host": "relayed", "address": "127.0.0.{{ zone }}", "public_address": "127.0.0.{{ zone }}"}
+    code, output, _ = sites.drill("--check", fault="partition", **relayed)
+    assert code == 2 and "-e fault=power" in output, output
+
+
 def test_a_drill_passes_and_publishes_its_metrics(sites):
     code, output, record = sites.drill()
     assert (code, record["verdict"]) == (0, "passed"), output

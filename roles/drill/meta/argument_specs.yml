@@ -202,3 +202,6 @@ argument_specs:
   remove_keys:
     short_description: Internal. Delete the keys that probes have written
     options: *options
+  tunnel:
+    short_description: Internal. Refuse a partition that would cut the drill's own SSH connection
+    options: {}

@@ -47,6 +47,10 @@
     quiet: true
   run_once: true
 
+- name: Check that SSH would outlast a partition
+  ansible.builtin.import_tasks: tunnel.yml
+  when: drill_fault == 'partition' and inventory_hostname == drill_zone_target.host
+
 - name: Describe the plan
   ansible.builtin.set_fact:
     drill_zone_steps:
