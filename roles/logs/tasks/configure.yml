@@ -13,6 +13,10 @@
   loop_control:
     label: "{{ item.path }}"
 
+- name: Find the containers' logs
+  docker_root:
+  register: __logs_docker
+
 - name: Validate and write the rsyslog configuration
   ansible.builtin.template:
     src: rsyslog.conf.j2

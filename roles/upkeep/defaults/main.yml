@@ -5,6 +5,7 @@ upkeep_region: ""
 upkeep_urls: []
 upkeep_zone: ""
 upkeep_names_seconds: 10
+upkeep_poweroff_seconds: 20
 upkeep_ready_seconds: 120
 upkeep_work: update
 upkeep_reboot: "{{ reboot | default('') | string | lower }}"

@@ -41,6 +41,10 @@ argument_specs:
         type: int
         default: 10
         description: How long clients may keep using an edge after its app instances have stopped.
+      upkeep_poweroff_seconds: &poweroff_seconds
+        type: int
+        default: 20
+        description: The limit on upkeep_names_seconds at a power-off, because providers cut a slow shutdown short.
       upkeep_ready_seconds:
         type: int
         default: 120
@@ -115,3 +119,4 @@ argument_specs:
     short_description: Internal. Drain the host at shutdown; at boot, repair the logs and wait for the clock
     options:
       upkeep_names_seconds: *names_seconds
+      upkeep_poweroff_seconds: *poweroff_seconds

@@ -150,14 +150,14 @@ class Recorder:
             "ansible.builtin.template": {
                 "src": str(ROLE / "templates/rsyslog.conf.j2"),
                 "dest": str(place / "rsyslog.conf"),
-            }
+            },
+            "vars": {"__logs_docker": {"directory": str(place)}},
         }
         done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]}, *arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         text = (place / "rsyslog.conf").read_text()
         for original, replacement in {
             "/var/spool/rsyslog": str(place / "spool"),
-            "/var/lib/docker/containers": str(place / "containers"),
             "/var/log/holdfast": str(place / "log"),
             "/var/log/audit": str(place),
             'module(load="imjournal"': f'module(load="imuxsock" SysSock.Name="{place}/socket") #',

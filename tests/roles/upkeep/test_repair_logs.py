@@ -6,7 +6,7 @@ from tests.support.role_modules import load_file
 
 BEFORE, AFTER, NEXT = (b'{"log":"%s"}\n' % word for word in (b"before", b"after", b"next"))
 NULS = bytes(5000)
-CONTAINER, AUDIT = "var/lib/docker/containers/1f/1f-json.log", "var/log/holdfast/audit.jsonl"
+CONTAINER, AUDIT = "data/docker/containers/1f/1f-json.log", "var/log/holdfast/audit.jsonl"
 
 
 def write(path, content):
@@ -16,7 +16,7 @@ def write(path, content):
 
 
 def repair(root):
-    return load_file("roles/upkeep/files/holdfast-repair-logs").main(root)
+    return load_file("roles/upkeep/files/holdfast-repair-logs").main(root / "data/docker", root / "var/log/holdfast")
 
 
 @pytest.mark.parametrize("name", [CONTAINER, f"{CONTAINER}.1", AUDIT])
