@@ -27,7 +27,9 @@ def test_the_report_collects_from_every_host_and_lists_unreachable_ones(tmp_path
         put(tmp_path / "ops/tests", "20250202T000000Z-restore_drill"),
         put(tmp_path / "ops/monitor", "20250203T000000Z-deploy", inventory="clone", addresses=["127.0.0.1"]),
     ]
-    foreign = put(tmp_path / "ops/monitor", "20250206T000000Z-deploy", inventory="/srv/staging")
+    foreign = put(
+        tmp_path / "ops/monitor", "20250206T000000Z-deploy", inventory="/srv/staging", addresses=["198.51.100.1"]
+    )
     killed = put(
         tmp_path / "ops/tests",
         "20250204T000000Z-restore_drill",

@@ -135,14 +135,18 @@ def test_only_this_deployments_runs_count(tmp_path: Path) -> None:
         (True, "/home/anna/clone", None),
         (True, "", None),  # written by a host
         (True, "/srv/prod", ["192.0.2.9"]),  # before a recovery
+        (True, "/home/ben/kv", ["192.0.2.9"]),
+        (True, "/home/cleo/holdfast-prod", None),
         (True, "/home/anna/clone", ["192.0.2.1", "192.0.2.2"]),
         (False, "/srv/staging/prod", ["198.51.100.1"]),
+        (False, "/srv/staging", ["198.51.100.1"]),
     ]
     counts = {
-        dated(tmp_path, f"2025-01-0{day}", inventory=inventory, addresses=addresses).name: ours
+        dated(tmp_path, f"2025-01-{day:02}", inventory=inventory, addresses=addresses).name: ours
         for day, (ours, inventory, addresses) in enumerate(history, 1)
     }
     options = ["--inventory=prod", "--alias=renamed", "--address=192.0.2.1", "--from=2025-01-01", f"--out={tmp_path}"]
     main(["evidence", "period", str(tmp_path), *options])
     [found] = [json.loads(path.read_text()) for path in tmp_path.glob("*.json")]
     assert {one["run"]: part == "runs" for part in ("runs", "left_out") for one in found[part]} == counts
+    assert [one["inventory"] for one in found["unattributed"]] == ["/home/cleo/holdfast-prod"]

@@ -33,7 +33,7 @@ def add_arguments(evidence: argparse.ArgumentParser) -> None:
     metrics.add_argument("root", type=Path, metavar="ROOT", help="directory containing the run directories")
     metrics.add_argument("--out", type=Path, metavar="FILE", help="file to replace atomically (default: stdout)")
     period = commands.add_parser("period", help="write the evidence of a period as a printable page and as JSON")
-    period.add_argument("root", type=Path, metavar="ROOT", help="directory containing the run directories")
+    period.add_argument("roots", type=Path, nargs="+", metavar="ROOT", help="directory containing the run directories")
     period.add_argument("--from", dest="first", type=date.fromisoformat, required=True, help="first day, YYYY-MM-DD")
     period.add_argument(
         "--to", dest="last", type=date.fromisoformat, default=date.max, help="last day (default: today)"

@@ -14,12 +14,12 @@ from .drill import PAGE, PROBE, RECORD, BrokenRecord, load
 from .drill_page import drill_page
 from .evaluation import evaluate, updated
 from .files import replace
-from .history import Run, cross_checked, runs
+from .history import Run, cross_checked, merged, runs
 from .index_page import index_page
 from .measure import measure
 from .period import Json, has_findings, summarize, utc_day
 from .period_page import findings, omissions, period_page
-from .selection import left_out
+from .selection import left_out, unattributed
 from .textfile import textfile
 
 
@@ -68,17 +68,25 @@ def _metrics(arguments: argparse.Namespace) -> int:
 
 
 def _period(arguments: argparse.Namespace) -> int:
-    now, root = time.time(), arguments.root
+    now = time.time()
     first, last = arguments.first, min(arguments.last, utc_day(now))
     if first > last:
         raise SettingsError(f"--from {first} is after {last}: choose a day no later than --to and today")
     # A new deployment has no evidence directory yet.
-    history = [] if arguments.inventory and not root.exists() else cross_checked(_runs(root))
-    omitted = left_out(history, [name for name in (arguments.inventory, *arguments.alias) if name], arguments.address)
+    roots = [root for root in arguments.roots if root.exists() or not arguments.inventory]
+    history = cross_checked(merged([run for root in roots for run in _runs(root)]))
+    names = [name for name in (arguments.inventory, *arguments.alias) if name]
+    # Without an inventory, --alias is an explicit selection.
+    doubtful = unattributed(history, names, arguments.address) if arguments.inventory else {}
+    omitted = left_out(history, names, arguments.address, keep=doubtful)
     history = [run for run in history if run.name not in omitted]
-    source = f"Holdfast inventory {arguments.inventory}" if arguments.inventory else f"Only the records in {root}"
+    places = ", ".join(map(str, roots))
+    source = f"Holdfast inventory {arguments.inventory}" if arguments.inventory else f"Only the records in {places}"
     report: Json = {"source": source} | summarize(history, first, last, arguments.unreachable, now)
     report["left_out"] = [{"run": name, "reason": reason} for name, reason in omitted.items()]
+    report["unattributed"] = [
+        {"run": name, "inventory": path} for name, path in doubtful.items() if name not in omitted
+    ]
     page, data = (arguments.out / f"recovery-{first}-{last}.{suffix}" for suffix in ("html", "json"))
     _write(page, period_page(report, history))
     _write(data, json.dumps(report, indent=1) + "\n")

@@ -37,6 +37,15 @@ def runs(root: Path) -> list[Run]:
     return sorted(found, key=lambda run: (run.at, run.name), reverse=True)
 
 
+def merged(found: list[Run]) -> list[Run]:
+    """One run for each name. Of the copies in several directories, a readable and finished one is preferred."""
+
+    def completeness(run: Run) -> tuple[bool, bool]:
+        return bool(run.drill), bool(run.drill and run.drill.raw.get("ended"))
+
+    return list({run.name: run for run in sorted(found, key=completeness)}.values())
+
+
 def cross_checked(found: list[Run]) -> list[Run]:
     """Return the runs, with missing and misdated ones listed as broken.
 

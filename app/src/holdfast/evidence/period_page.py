@@ -76,6 +76,8 @@ def findings(report: Json) -> Iterator[str]:
 def omissions(report: Json) -> Iterator[str]:
     for directory in report.get("left_out", []):
         yield f"Left out {directory['run']}: {directory['reason']}."
+    for inventory, number in Counter(run["inventory"] for run in report.get("unattributed", [])).items():
+        yield f"Counted the runs of inventory {inventory} ({number}), whose records do not identify their deployment."
 
 
 def _section(title: str, head: list[str], rows: list[list[Child]], class_: str = "") -> Html:
