@@ -119,3 +119,23 @@ def test_site_warns_before_it_contacts_a_host(tmp_path):
     done = subprocess.run(command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     before = done.stdout[: done.stdout.index("Check the hosts")]
     assert before.count("WARNING") == 2 and "served_networks" in before and "zones:3" in before, done.stdout
+
+
+def test_repeated_options_of_ansible_are_named_unless_they_add_up_or_agree(tmp_path):
+    options = "-la1 --lim all,localhost -vu anna --user=ben -f5 -f5 -tx -ty -eapp_workers=1 -eapp_tfstate=true".split()
+    found = warnings(write(tmp_path, {"hosts": HOSTS}), *options, '-e{"app_workers": 2, "app_tfstate": true}')
+    assert sorted(line.partition(" was ")[0].split()[-1] for line in found) == ["--limit", "--user", "app_workers"]
+
+
+@pytest.mark.parametrize(
+    ("name", "limit", "named"),
+    [
+        ("tokens", "ops", "a1, b1, c1"),
+        pytest.param("images", "a1", "ops", marks=pytest.mark.long),
+        pytest.param("health", "a1", "localhost", marks=pytest.mark.long),
+    ],
+)
+def test_a_limit_that_skips_a_playbooks_work_is_named(tmp_path, name, limit, named):
+    write(tmp_path, {"hosts": HOSTS})
+    done = playbook(f"playbooks/{name}.yml", "-i", tmp_path, "--limit", limit, "--skip-tags=all,always")
+    assert named in done.stderr.partition("--limit")[2], done.stderr

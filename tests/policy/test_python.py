@@ -11,7 +11,7 @@ from tests.support import ROOT
 #: Layers, lowest first. A package or top-level module may import only from earlier lines.
 ORDER = """
 locks ticks
-__init__ errors versions moments given_text escaping
+__init__ errors versions moments given_text escaping options
 addresses keys kinds listing telemetry tfstate
 settings
 probe nodes

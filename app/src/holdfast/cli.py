@@ -15,6 +15,7 @@ from .compare import arguments as compare
 from .errors import SettingsError
 from .evidence import arguments as evidence
 from .health import arguments as health
+from .options import Parser
 from .probe import arguments as probe
 from .region.arguments import add_arguments as region_arguments
 from .region.arguments import add_switchover_arguments
@@ -35,7 +36,7 @@ def main(argv: list[str] | None = None) -> int:
 
 
 def arguments_parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="holdfast", description="Multi-zone key-value service (CP and AP modes).")
+    parser = Parser(prog="holdfast", description="Multi-zone key-value service (CP and AP modes).")
     parser.add_argument("--version", action="version", version=__version__)
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("serve", help="run the HTTP service (APP_MODE=cp or ap)")

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.inventory import decisions, team
@@ -18,7 +19,6 @@ from holdfast_ops.inventory.decisions import Decisions, Host
 from holdfast_ops.inventory.hosts_file import TOKEN_LIMIT, state_variable, text
 from holdfast_ops.inventory.inventory_files import GIT_FILES
 
-from .options import CommaList, Parser
 from .prompts import HostDialogue, ask
 
 #: (option, parser, prompt)
@@ -55,6 +55,14 @@ STRETCHED = (
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
+
+
+class CommaList(argparse.Action):
+    """For an option that takes a list with commas. Repeating the option extends the list."""
+
+    def __call__(self, parser: Any, namespace: Any, values: Any, option_string: str | None = None) -> None:
+        earlier = getattr(namespace, self.dest)
+        setattr(namespace, self.dest, values if earlier in (None, values) else f"{earlier},{values}")
 
 
 def main(arguments: list[str], name: str) -> int:

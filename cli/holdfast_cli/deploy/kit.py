@@ -16,6 +16,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import holdfast_repository as repository
+from holdfast.options import Parser
 from holdfast_ops.errors import Problem
 from holdfast_ops.inventory import inventory_archive
 from holdfast_ops.inventory.inventory_archive import Archive
@@ -26,7 +27,6 @@ from holdfast_ops.version import commit
 from . import site, ssh
 from .inventory import evaluate, read_inventory
 from .kit_page import Kit, parse, render, typos
-from .options import Parser
 
 NEXT = """Wrote {folder}: the inventory of {hosts}, backed up at {stored} by Holdfast {holdfast}.
 The vault password is in {password}.{notes}

@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 from typing import NoReturn
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 from holdfast_ops.environment import ansible
 from holdfast_ops.errors import Problem
@@ -64,6 +65,7 @@ from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[2], sys.ar
 #: Likewise for a runbook's arguments, because reading them needs PyYAML.
 ARGUMENT_HELP = """import runpy, sys; runpy.run_path(sys.argv[1])
 from holdfast_ops.runbook import declaration; declaration.print_help(sys.argv[2])"""
+TOKEN_ACTIONS = ("add", "list", "revoke")
 #: With these options ansible-playbook contacts no host, so no inventory is required.
 OFFLINE_OPTIONS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
 
@@ -77,7 +79,7 @@ def _parser() -> argparse.ArgumentParser:
         folder: textwrap.fill(f"{folder}: {_listed(folder)}", 100, subsequent_indent="  ")
         for folder in ("playbooks", "runbooks")
     }
-    parser = argparse.ArgumentParser(
+    parser = Parser(
         NAME,
         description="Deploy and operate Holdfast, a replicated key-value service, on Debian hosts.",
         epilog=NOTES.format(**listed),
@@ -127,6 +129,7 @@ def _run(words: list[str]) -> int:
     elif given.command == "report":
         return report.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "token":
+        _check_token_action(rest)
         _exec(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/lib/bootstrap.py", NAME, *rest])
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
@@ -141,6 +144,8 @@ def _run(words: list[str]) -> int:
 
 def _playbook(name: str, rest: list[str]) -> int:
     playbook = _file("playbooks", name)
+    if playbook.stem == "tokens":
+        _check_no_token_action(rest)
     _check_inventory(rest)
     if playbook.stem == "site" and (given := site.understood(rest)):
         if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
@@ -192,6 +197,8 @@ def _file(folder: str, given: str) -> Path:
         return paths.ROOT / folder / f"{name}.yml"
     if name in _names("runbooks"):
         raise Problem(f"{name} is a runbook, not a playbook", f"{NAME} run {name} describes it")
+    if name in (*_names("playbooks"), *COMMANDS) and folder == "runbooks":
+        raise Problem(f"{name} is not a runbook", f"leave out run: {NAME} {name}")
     raise Problem(
         f"there is no {given!r} among the {folder}" if given else "no runbook was given",
         f"choose one of {_listed(folder)}; see {NAME} --help",
@@ -215,6 +222,30 @@ def _check_inventory(arguments: list[str]) -> None:
             "no inventory was given, and you have no lab on this machine",
             f"add -i INVENTORY; {NAME} init FOLDER creates one",
         )
+
+
+def _token_action_first(arguments: list[str]) -> list[str]:
+    """The arguments, with the action of `token` moved to the front. Empty if they have none."""
+    for index, (before, word) in enumerate(itertools.pairwise(["", *arguments])):
+        if word in TOKEN_ACTIONS and ("=" in before or not before.startswith("-")):  # not an option's value
+            return [word, *arguments[:index], *arguments[index + 1 :]]
+    return []
+
+
+def _check_no_token_action(arguments: list[str]) -> None:
+    if meant := _token_action_first(arguments):
+        raise Problem(
+            f"tokens only deploys the tokens; {meant[0]} belongs to token", f"{NAME} token {shlex.join(meant)}"
+        )
+
+
+def _check_token_action(arguments: list[str]) -> None:
+    if not arguments or not arguments[0].startswith("-") or arguments[0].startswith(("-h", "--h")):
+        return
+    cause = f"token must be followed by one of {', '.join(TOKEN_ACTIONS)}"
+    if meant := _token_action_first(arguments):
+        raise Problem(cause, f"{NAME} token {shlex.join(meant)}", code=2)
+    raise Problem(cause, f"to deploy the tokens instead, run {NAME} tokens {shlex.join(arguments)}", code=2)
 
 
 def _check_quoting(runbook: Path, arguments: list[str]) -> None:

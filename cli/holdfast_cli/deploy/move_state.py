@@ -13,6 +13,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.files import write_atomically
@@ -23,7 +24,6 @@ from .. import playbook
 from ..progress import Report
 from . import vault_options
 from .inventory import evaluate
-from .options import Parser
 
 #: A script that exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. It runs in a
 #: subprocess, because this process may lack the cryptography package.

@@ -9,11 +9,10 @@ import tempfile
 from datetime import date
 from pathlib import Path
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 from holdfast_ops.environment import ansible
 from holdfast_ops.errors import Problem, last_lines
-
-from .options import Parser
 
 ABOUT = (
     "Write a period's drills, restore tests, incidents and gaps to recovery-FROM-TO.html and .json. "
@@ -32,7 +31,12 @@ def main(arguments: list[str], name: str, env: dict[str, str]) -> int:
     source.add_argument(
         "-i", "--inventory", action="append", help="first collect the records from this inventory's hosts"
     )
-    source.add_argument("--records", metavar="DIR", help="read only this evidence directory, and contact no host")
+    source.add_argument(
+        "--records",
+        action="append",
+        metavar="DIR",
+        help="read this evidence directory, and contact no host; may be repeated",
+    )
     parser.add_argument("--from", dest="first", type=day, required=True, metavar="YYYY-MM-DD")
     parser.add_argument("--to", dest="last", type=day, default=date.max, metavar="YYYY-MM-DD", help="default: today")
     parser.add_argument("--out", default=".", metavar="DIR", help="default: the current directory")
@@ -44,7 +48,7 @@ def main(arguments: list[str], name: str, env: dict[str, str]) -> int:
     records = (
         _collect([*(f"--inventory={path}" for path in given.inventory), *rest], name, env)
         if given.inventory
-        else [given.records]
+        else given.records
     )
     records += [f"--alias={alias}" for alias in given.alias]
     period = ["evidence", "period", f"--from={given.first}", f"--to={given.last}", f"--out={given.out}", *records]

@@ -14,6 +14,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from holdfast.options import Parser
 from holdfast_ops import checkout, paths
 from holdfast_ops.errors import Problem
 
@@ -55,7 +56,7 @@ def understood(words: Sequence[str]) -> argparse.Namespace | None:
 
     None if other options or ANSIBLE_* variables require running plain ansible-playbook instead.
     """
-    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False, exit_on_error=False)
+    parser = Parser(add_help=False, allow_abbrev=False, exit_on_error=False)
     parser.add_argument("--accept-host-keys", action="store_true")
     parser.add_argument("-i", "--inventory", "--inventory-file", action="append", default=[])
     parser.add_argument("-e", "--extra-vars", action="append", default=[])

@@ -21,6 +21,7 @@ from typing import Any
 
 import yaml
 from holdfast.errors import SettingsError
+from holdfast.options import Parser
 from holdfast.settings import ROLES, parse_tokens
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
@@ -31,7 +32,6 @@ from holdfast_ops.vault.file import Vault
 from ..progress import answered
 from . import vault_options, yaml_list
 from .inventory import evaluate
-from .options import Parser
 
 Entry = dict[str, Any]
 #: runbooks/rotate_secrets.yml keeps a client's previous token under its name with this suffix.

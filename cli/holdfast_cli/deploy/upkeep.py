@@ -11,6 +11,7 @@ import subprocess
 import sys
 from typing import NamedTuple
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 
 #: Health findings that do not stop upkeep: it resolves them itself, they are reminders of other routine work, or their
@@ -68,9 +69,7 @@ def main(arguments: list[str], name: str) -> int:
     steps = "\n".join(f"  {step.exit_code}  {step.title}" for step in STEPS)
     epilog = f"steps, with the exit code if they fail:\n{steps}"
     formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser(
-        f"{name} upkeep", description=ABOUT, epilog=epilog, formatter_class=formatter, allow_abbrev=False
-    )
+    parser = Parser(f"{name} upkeep", description=ABOUT, epilog=epilog, formatter_class=formatter, allow_abbrev=False)
     parser.add_argument("-i", "--inventory", action="append", required=True)
     parser.add_argument("-e", "--extra-vars", action="append", metavar="NAME=VALUE", help="passed to every step")
     parser.parse_args(arguments)

@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
+from holdfast.options import Parser
 from holdfast_ops.errors import Problem
 
 from ..lab import drill, hosts
@@ -18,9 +19,7 @@ CLIENT_SECONDS = 3600
 
 
 def arguments(given: list[str], usage: str) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        "bin/drills", description=usage, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = Parser("bin/drills", description=usage, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument(
         "--count", type=_integer_between(1, 1000), default=10, help="rounds of a failover and a failback (%(default)s)"
     )

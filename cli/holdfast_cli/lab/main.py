@@ -9,6 +9,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+from holdfast.options import Parser
 from holdfast_ops import paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.lab import inventory, migration
@@ -31,7 +32,7 @@ def main(arguments: list[str], description: str) -> int:
 
 
 def _run(words: list[str], description: str) -> int:
-    parser = argparse.ArgumentParser(LAB, description=description, add_help=False)
+    parser = Parser(LAB, description=description, add_help=False)
     parser.add_argument("-h", "--help", action="store_true", help="show this help message and exit")
     parser.add_argument("--version", action="store_true", help="show the version and exit")
     commands = parser.add_subparsers(title="commands", metavar="COMMAND")
