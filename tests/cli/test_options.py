@@ -19,7 +19,7 @@ def deploy(*arguments):
 
 
 def test_every_command_uses_the_shared_parser():
-    files = [file for folder in ("app/src", "cli") for file in (ROOT / folder).rglob("*.py")]
+    files = [file for folder in ("app/src", "cli", "client/src") for file in (ROOT / folder).rglob("*.py")]
     plain = {file.name for file in files if PLAIN_PARSER.search(file.read_text())}
     assert plain == {"options.py", "idle.py"}  # the parser itself, and a script without options
 
@@ -31,6 +31,13 @@ def test_the_last_value_counts_with_a_warning_if_another_is_lost(values, warned,
     parser.parse_args(["--size=9"])
     assert parser.parse_args([f"--size={value}" for value in values]).size == values[-1]
     assert ("--size" in capsys.readouterr().err) is warned
+
+
+def test_the_client_has_the_same_parser():
+    """It is a copy, because the client is a package without dependencies."""
+    assert (ROOT / "client/src/holdfast_client/options.py").read_text() == (
+        ROOT / "app/src/holdfast/options.py"
+    ).read_text()
 
 
 def test_the_rule_reaches_nested_subcommands(capsys):

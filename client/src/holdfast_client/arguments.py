@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from importlib import metadata
 from typing import NoReturn
 
+from .options import Parser
 from .transport import DEFAULT_TIMEOUT_SECONDS
 
 EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file;
@@ -22,7 +23,7 @@ MAX_WORKERS = 256
 MIN_LEASE_SECONDS, MAX_LEASE_SECONDS = 1, 315_360_000
 
 
-class _Parser(argparse.ArgumentParser):
+class _Parser(Parser):
     def error(self, message: str) -> NoReturn:
         """Report a usage error without the arguments that argparse would quote, because they may contain a secret."""
         message = re.sub(
