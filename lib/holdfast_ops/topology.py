@@ -16,6 +16,8 @@ Record = dict[str, Any]
 Variables = Mapping[str, Any]
 REDIS_PORT = 6379
 PLACEMENT = ("ansible_host", "address", "public_address", "private_network", "zone", "node_number", "region")
+#: Connection variables, each with the other name that Ansible prefers to it.
+SSH_ALIASES = {f"ansible_{name}": f"ansible_ssh_{name}" for name in ("host", "port", "user", "private_key_file")}
 NO_ZONES = "No host is in the group zones with a zone set. Add one per zone, for example with zone=a."
 BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
 
@@ -341,7 +343,8 @@ class Topology:
             connections.append(
                 {
                     "name": name,
-                    "address": get(host, "ansible_host", default=name),
+                    "aliased": " ".join(usual for usual, alias in SSH_ALIASES.items() if get(host, alias) is not None),
+                    "address": get(host, "ansible_ssh_host", "ansible_host", default=name),
                     "port": int(get(host, "ansible_ssh_port", "ansible_port") or 0),
                     "arguments": " ".join(
                         filter(None, (get(host, option, default=configured) for option, configured in options))

@@ -69,6 +69,13 @@ def test_site_checks_the_hosts_despite_search_paths(run):
 
 
 @pytest.mark.long
+def test_site_uses_and_names_the_older_ssh_variables(run, tmp_path):
+    (tmp_path / "prod/other").write_text("[all:vars]\nansible_ssh_port=2\nansible_ssh_host=127.77.0.99")
+    table = run("holdfast-deploy site -i prod").stdout.partition("Check the hosts")[2]
+    assert "ansible_ssh_host (127.77.0.99) or ansible_ssh_port" in table
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("command", "name", "value"),
     [

@@ -147,6 +147,7 @@ def check_generated(place, **settings):
     [written] = [block for block in manual("yaml") if "main_region" in block]
     add_vault(place)
     (place / "group_vars/all/settings.yml").write_text(yaml.safe_dump(yaml.safe_load(written) | settings))
+    assert "WARNING" not in playbook("playbooks/ports.yml", "-i", place, "--skip-tags=always").stderr
     d1 = resolve(place, "app_peer_nodes monitoring_asked app_log_level images_lock_file", place.with_name("playbooks"))[
         "d1"
     ]

@@ -1,9 +1,11 @@
 """A setting, file, group or option that has no effect is named, and a correct inventory gets no warning."""
 
 import os
+import re
 import subprocess
 
 import pytest
+import yaml
 from holdfast_cli.deploy import init
 
 from tests.support import ROOT
@@ -139,3 +141,65 @@ def test_a_limit_that_skips_a_playbooks_work_is_named(tmp_path, name, limit, nam
     write(tmp_path, {"hosts": HOSTS})
     done = playbook(f"playbooks/{name}.yml", "-i", tmp_path, "--limit", limit, "--skip-tags=all,always")
     assert named in done.stderr.partition("--limit")[2], done.stderr
+
+
+OTHER_PROGRAMS = {
+    "a group made at run time": {
+        "group_vars/k8s_cluster/network.yml": "pod_network: 127.80.0.0/16",
+        "group_vars/all/cluster.yml": "{bin_dir: /opt/bin, ntp_servers: []}",
+        "host_vars/a11.yml": "etcd_member_name: one",
+    },
+    "other hosts": {
+        "cloud": "[monitoring]\nmetrics1 zone=a\n[region_north]\nmetrics1\n[dashboards:children]\nmonitoring",
+        "group_vars/zones.yml": "app_replicas: 4",
+        "group_vars/all.yml.sample": "kolla_base_distro: debian",
+    },
+    "a foreign directory": {"group_vars/web/a.yml": SETTING, "group_vars/all.yml": "foreign_names: [group_vars/web]"},
+}
+
+
+@pytest.mark.parametrize("name", OTHER_PROGRAMS)
+def test_other_programs_input_gets_no_warning(tmp_path, name):
+    assert warnings(write(tmp_path, {"hosts": HOSTS} | OTHER_PROGRAMS[name])) == []
+
+
+def test_mistakes_in_a_shared_repository_are_named(tmp_path):
+    mistakes = {
+        "group_vars/zones.yml": "served_networks: [127.77.9.0/24]",
+        "playbooks/group_vars/all/kv.yml": SETTING,
+        "inventories/host_vars/a1.yml": SETTING,
+        "inventories/prod/group_vars/all/typo.yml": "served_network: []",
+        "inventories/prod/group_vars/kv.yml": SETTING,
+        "inventories/prod/group_vars/operations.yml": "ansible_user: admin",
+    }
+    others = {"group_vars/all.yml": "nginx_port: 80", "group_vars/web.yml": "app_workers: 9"}
+    write(tmp_path, mistakes | others | {"inventories/prod/hosts": f"{HOSTS}ansible_ssh_user=root\n[web]\nwww"})
+    found = warnings(tmp_path / "inventories/prod")
+    assert [name for name in mistakes if f"{tmp_path}/{name}" not in str(found)] == []
+    assert len(found) == len(mistakes), found
+
+
+def shown_in(page, word):
+    """The page's first YAML or INI example that contains `word`."""
+    return next(
+        block for block in re.findall(r"(?s)```(?:yaml|ini)\n(.*?)```", (ROOT / page).read_text()) if word in block
+    )
+
+
+def test_the_manuals_hosts_and_settings_get_no_warning(tmp_path):
+    settings = {
+        "acme_directory_url": "certificates",
+        "edge_cp_port": "networks",
+        "exporters_monitors": "monitoring",
+        "firewall_extra_openings": "security",
+        "load_balancer_names": "networks",
+        "logs_forward_host": "logs",
+        "monitoring_receivers": "monitoring",
+    }
+    files = {f"group_vars/all/{word}.yml": shown_in(f"docs/{page}.md", word) for word, page in settings.items()}
+    files |= {
+        "hosts": shown_in("inventories/production/README.md", "[region_east]"),
+        "standby.yml": yaml.dump({"zones": {"children": yaml.safe_load(shown_in("docs/layouts.md", "region_west"))}}),
+        "networks.yml": shown_in("docs/networks.md", "private_network"),
+    }
+    assert warnings(write(tmp_path, files)) == []

@@ -38,6 +38,12 @@ class Way:
     over_ssh: bool  # uses key-based SSH; other connection types are not probed
     by_sudo: bool  # uses sudo, and the inventory has no password for it
     checks_key: bool  # the inventory may turn Ansible's host key checking off
+    aliased: str = ""  # the variables, such as ansible_port, that are overridden by their ansible_ssh_ form
+
+    def with_names_in_force(self, fix: str) -> str:
+        for name in self.aliased.split():
+            fix = fix.replace(name, name.replace("ansible_", "ansible_ssh_"))
+        return fix
 
     def ssh(self, *options: str) -> list[str]:
         """The ssh command without its target.
@@ -70,7 +76,8 @@ def look(connections: Sequence[Way]) -> list[Seen]:
     if any(connection.over_ssh for connection in connections) and not shutil.which("ssh"):
         raise Problem("ssh is not installed on this machine", "sudo apt-get install openssh-client")
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
-        return list(pool.map(_probe, connections))
+        probes = pool.map(_probe, connections)
+    return [replace(host, fix=host.connection.with_names_in_force(host.fix)) for host in probes]
 
 
 def _probe(connection: Way) -> Seen:

@@ -2,6 +2,9 @@
 
 The checks contact no host, render no template and never show a value. See "Warnings about ignored input" in
 docs/deploy.md.
+
+An inventory may be shared with other playbooks. So a finding needs evidence that the input was meant for Holdfast, and
+its fix never removes or renames a file or group that they may read.
 """
 
 from fnmatch import fnmatchcase
@@ -23,7 +26,7 @@ def find(inventory: Any, loader: Any, precedence: list[str], runbook: bool = Fal
     except AnsibleError:  # a syntax error or a locked vault, which Ansible reports if the run needs that file
         return []
     findings = [*files.check(written), *groups.check(written), *variables.check(written, runbook)]
-    foreign = written.foreign_names()
+    foreign = [pattern for name in written.foreign_names() for pattern in (name, f"{name.rstrip('/')}/*")]
     findings = [one for one in findings if not any(fnmatchcase(one.name, pattern) for pattern in foreign)]
     lines = [one.message for one in findings if one.message]
     if names := sorted({one.name for one in findings if not one.message}):

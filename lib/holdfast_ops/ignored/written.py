@@ -4,6 +4,7 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -11,6 +12,10 @@ from ansible.inventory.host import Host
 from ansible.utils.vars import load_extra_vars
 
 from .catalog import Catalog
+from .finding import nearest
+
+GROUPS = ("zones", "operations", "monitors", "name_servers", "holdfast")
+ASSIGNMENT = re.compile(r"""^[ \t{"']*(\w+)["']?[ \t]*[:=]""", re.M)
 
 
 @dataclass(frozen=True)
@@ -27,6 +32,15 @@ class Definition:
     @property
     def place(self) -> str:
         return f"{shown(self.file)} ({self.owner})" if self.file else self.owner
+
+
+def is_own_group(name: str) -> bool:
+    return name in GROUPS or name.startswith("region_")
+
+
+def owner_name(entry: str) -> str:
+    """The group or host that an entry of group_vars or host_vars is named after."""
+    return re.sub(r"\.(ya?ml|json)$", "", entry)
 
 
 def shown(path: Path) -> Path:
@@ -62,6 +76,24 @@ class Written:
 
     def members(self, *groups: str) -> frozenset[str]:
         return frozenset(host for group in groups for host in self.groups.get(group, []))
+
+    def settings_in(self, path: Path) -> list[str]:
+        """Holdfast's settings in a file or below a directory. Single words, such as `region`, could be anyone's."""
+        files = path.rglob("*") if os.path.isdir(path) else [path]
+        names = {name for file in files for name in ASSIGNMENT.findall(text_of(file)) if "_" in name}
+        return sorted((names & self.catalog.settings) - {"ansible_host"})
+
+    @cached_property
+    def is_shared(self) -> bool:
+        """Whether there are signs of other playbooks: hosts, groups or group_vars that are not for Holdfast."""
+        if self.members("all") - {"localhost"} - self.members(*filter(is_own_group, self.groups)):
+            return True
+        entries = [entry for directory in self.directories for entry in directory.glob("group_vars/[!.]*")]
+        names = {owner_name(entry.name) for entry in entries if not self.settings_in(entry)}
+        names = {name for name in names if "." not in name} | {name for name, hosts in self.groups.items() if hosts}
+        # A group of exactly our hosts, such as `production`, is another name for them.
+        others = {name for name in names - {"all", "ungrouped"} if self.members(name) != self.hosts}
+        return any(not is_own_group(name) and not nearest(name, GROUPS) for name in others)
 
     def foreign_names(self) -> list[str]:
         values = [one.value for one in self.definitions if one.name == "foreign_names"]
