@@ -83,5 +83,5 @@ def test_status_reports_a_hung_node_as_timed_out(regions: Regions) -> None:
         seen = regions.west.region("status")[1]["nodes"]
     finally:
         regions.west.nodes["db_g2"].signal(signal.SIGCONT)
-    assert seen["db_g2"] == {"reachable": False, "reason": "timeout"}
+    assert seen["db_g2"] == {"reachable": False, "reason": "timeout", "votes": False, "why_not": "unreachable"}
     assert all(seen[name]["reachable"] for name in ("db_g1", "db_g3"))
