@@ -156,24 +156,28 @@ def failures_are_not_hidden(root: Path) -> list[str]:
     return violations
 
 
+def files_in_the_diff(task: dict[str, Any]) -> list[dict[str, Any]]:
+    """The files whose content the task shows with --diff, as entries of host_files."""
+    if task.get("no_log") or task.get("diff") is False:
+        return []
+    if "ansible.builtin.copy" in task:
+        return [task["ansible.builtin.copy"]]
+    if "ansible.builtin.template" in task:
+        return [{"template": task["ansible.builtin.template"]["src"]}]
+    return [file for file in task.get("host_files", {}).get("files", []) if "dest" in file and not file.get("secret")]
+
+
 def secrets_are_not_shown(root: Path) -> list[str]:
     violations = []
     for role in roles(root):
         for path, task in role_tasks(role):
-            module = next(
-                (task[name] for name in ("ansible.builtin.copy", "ansible.builtin.template") if name in task), None
-            )
-            if module is None:
-                continue
-            text = f"{module.get('content', '')} {task.get('loop', '')}"
-            source = role / "templates" / str(module.get("src", ""))
-            if "ansible.builtin.template" in task and source.is_file():
-                text += " ".join(re.findall(r"\{\{.*?\}\}", source.read_text()))
-            shows = SECRET.search(" ".join(re.findall(r"\{\{.*?\}\}", text)))
-            if shows and not (task.get("no_log") or task.get("diff") is False):
-                violations.append(
-                    f"{role.name}/{path.name}: {task['name']}: writes a {shows[0]} without no_log or diff: false"
-                )
+            for file in files_in_the_diff(task):
+                text = f"{file.get('content', '')} {file.get('loop', '')} {task.get('loop', '')}"
+                if (source := role / "templates" / file.get("template", "")).is_file():
+                    text += source.read_text()
+                if shows := SECRET.search(" ".join(re.findall(r"\{\{.*?\}\}", text))):
+                    where = f"{role.name}/{path.name}: {task['name']}"
+                    violations.append(f"{where}: writes a {shows[0]} without no_log, diff: false or secret: true")
     return violations
 
 
@@ -254,6 +258,8 @@ GOOD = {
   ansible.builtin.template: {src: lamp.j2, dest: /y}
   diff: false
   when: lamp_is_on | bool
+- name: Write the other files
+  host_files: {files: [{dest: /z, template: lamp.j2, secret: true}]}
 - name: Install the lamp
   ansible.builtin.apt: {name: lamp, lock_timeout: 900}
 """,
@@ -290,6 +296,7 @@ BREAKS: list[Break] = [
     (failures_are_not_hidden, MAIN, "  no_log: true", "  tags: [x]"),
     (secrets_are_not_shown, MAIN, "      no_log: true\n", ""),
     (secrets_are_not_shown, MAIN, "  diff: false\n", ""),
+    (secrets_are_not_shown, MAIN, ", secret: true", ""),
     (packages_wait_for_other_installers, MAIN, ", lock_timeout: 900", ""),
     (the_lab_has_every_package, MAIN, "name: lamp,", "name: bulb,"),
     (

@@ -53,12 +53,13 @@ def copy_role(place: Path, role: str, skip: tuple[str, ...] = (), moved: tuple[s
     copy = shutil.copytree(ROOT / "roles" / role, place / "roles" / role, dirs_exist_ok=True)
     for file in copy.glob("tasks/*.yml"):
         with edited_tasks(file) as found:
-            for task, module in [(each, key) for each in found for key in each if "." in key]:
+            for task, module in [(each, key) for each in found for key in each if "." in key or key == "host_files"]:
                 if module in skip:
                     task["ansible.builtin.debug"] = {"msg": task.pop(module)}
                 elif isinstance(task[module], dict):
-                    task[module].pop("owner", None)
-                    task[module].pop("group", None)
+                    for arguments in (task[module], *task[module].get("files", [])):
+                        arguments.pop("owner", None)
+                        arguments.pop("group", None)
         text = re.sub("|".join(moved), lambda directory: f"{place}{directory[0]}", file.read_text())
         file.write_text("[]" if file.stem in skip else text)
     for file in copy.glob("handlers/*.yml"):

@@ -1,19 +1,20 @@
 # A rule that watches a missing directory would stop all later rules from loading.
 - name: Create the watched directories
-  ansible.builtin.file:
-    path: "{{ item.path }}"
-    state: directory
+  host_files:
     owner: root
-    group: "{{ item.group }}"
-    mode: "{{ item.mode }}"
-  loop:
-    - {path: /etc/holdfast, group: root, mode: "0755"}
-    - {path: /opt/holdfast, group: root, mode: "0755"}
-    - {path: /etc/docker, group: root, mode: "0755"}
-    - {path: /etc/modprobe.d, group: root, mode: "0755"}
-    - {path: /var/log/holdfast, group: adm, mode: "0750"}
-  loop_control:
-    label: "{{ item.path }}"
+    group: root
+    files:
+      - directory: /etc/holdfast
+        mode: "0755"
+      - directory: /opt/holdfast
+        mode: "0755"
+      - directory: /etc/docker
+        mode: "0755"
+      - directory: /etc/modprobe.d
+        mode: "0755"
+      - directory: /var/log/holdfast
+        group: adm
+        mode: "0750"
 
 - name: Write the rules
   ansible.builtin.copy:

@@ -3,17 +3,14 @@
   ansible.builtin.import_tasks: restic.yml
 
 - name: Create the directories for restic's wrapper and credentials
-  ansible.builtin.file:
-    path: "{{ item.path }}"
-    state: directory
+  host_files:
     owner: root
     group: root
-    mode: "{{ item.mode }}"
-  loop:
-    - {path: "{{ __backup_programs }}", mode: "0755"}
-    - {path: "{{ __backup_access_directory | dirname }}", mode: "0755"}
-  loop_control:
-    label: "{{ item.path }}"
+    files:
+      - directory: "{{ __backup_programs }}"
+        mode: "0755"
+      - directory: "{{ __backup_access_directory | dirname }}"
+        mode: "0755"
 
 - name: Configure access to the repository
   ansible.builtin.import_tasks: access.yml

@@ -23,8 +23,8 @@
     name: "holdfast-backup@{{ item.name }}.timer"
     state: started
     enabled: true
-    daemon_reload: "{{ __backup_units is changed }}"
+    daemon_reload: "{{ __backup_files is changed }}"
   loop: "{{ backup_nodes }}"
   loop_control:
     label: "{{ item.name }}"
-  when: not (ansible_check_mode and __backup_units is changed)
+  when: not (ansible_check_mode and __backup_files is changed)

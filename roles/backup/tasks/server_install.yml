@@ -6,22 +6,17 @@
     lock_timeout: 900
   register: __backup_server_packages
 
-- name: Create the restore image's build directory
-  ansible.builtin.file:
-    path: /opt/holdfast-restore
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
 - name: Write the restore image's Dockerfile
-  ansible.builtin.copy:
-    src: image/Dockerfile
-    dest: /opt/holdfast-restore/Dockerfile
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  when: not ansible_check_mode or backup_image != ''
+    files:
+      - directory: /opt/holdfast-restore
+        mode: "0755"
+      - dest: /opt/holdfast-restore/Dockerfile
+        src: image/Dockerfile
+        mode: "0644"
+        when: not ansible_check_mode or backup_image != ''
 
 - name: Assert that the image has a digest
   ansible.builtin.assert:

@@ -3,11 +3,11 @@
     name: "{{ item }}"
     state: started
     enabled: true
-    daemon_reload: "{{ __backup_server_units is changed or __backup_server_configuration is changed }}"
+    daemon_reload: "{{ __backup_server_files is changed or __backup_server_configuration is changed }}"
   loop: >-
     {{ (['restic-rest-server.service'] if __backup_kind == 'rest' else [])
     + ['holdfast-backup-keep.timer', 'holdfast-restore-drill.timer'] }}
-  when: not (ansible_check_mode and (__backup_server_packages is changed or __backup_server_units is changed))
+  when: not (ansible_check_mode and (__backup_server_packages is changed or __backup_server_files is changed))
 
 - name: Restart the repository server now if its configuration changed
   ansible.builtin.meta: flush_handlers

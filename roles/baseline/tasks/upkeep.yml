@@ -14,21 +14,16 @@
     enabled: true
   loop: [apt-daily.timer, apt-daily-upgrade.timer]
 
-- name: Create the journald drop-in directory
-  ansible.builtin.file:
-    path: /etc/systemd/journald.conf.d
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
 - name: Write the journal's limits
-  ansible.builtin.template:
-    src: journald.conf.j2
-    dest: /etc/systemd/journald.conf.d/60-holdfast.conf
+  host_files:
     owner: root
     group: root
-    mode: "0644"
+    files:
+      - directory: /etc/systemd/journald.conf.d
+        mode: "0755"
+      - dest: /etc/systemd/journald.conf.d/60-holdfast.conf
+        template: journald.conf.j2
+        mode: "0644"
   notify: Restart the journal
 
 - name: Configure chrony

@@ -1,32 +1,31 @@
 - name: Create the directories
-  ansible.builtin.file:
-    path: "{{ item }}"
-    state: directory
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: [/etc/holdfast, /etc/holdfast/dns_failover, /usr/local/lib/holdfast]
+    files:
+      - directory: /etc/holdfast
+        mode: "0755"
+      - directory: /etc/holdfast/dns_failover
+        mode: "0755"
+      - directory: /usr/local/lib/holdfast
+        mode: "0755"
   register: __dns_failover_directories
 
 - name: Install the edges' CA certificate
   ansible.builtin.import_tasks: authority.yml
 
 # The health checker restarts itself when its script, its settings or the CA certificate changes.
-- name: Install the health checker
-  ansible.builtin.copy:
-    src: dns-failover-watch
-    dest: /usr/local/lib/holdfast/dns-failover-watch
+- name: Install the health checker and its settings
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-
-- name: Configure the health checker
-  ansible.builtin.template:
-    src: watch.json.j2
-    dest: /etc/holdfast/dns_failover/watch.json
-    owner: root
-    group: root
-    mode: "0644"
+    files:
+      - dest: /usr/local/lib/holdfast/dns-failover-watch
+        src: dns-failover-watch
+        mode: "0755"
+      - dest: /etc/holdfast/dns_failover/watch.json
+        template: watch.json.j2
+        mode: "0644"
 
 - name: Install the health checker's unit
   ansible.builtin.copy:
@@ -37,29 +36,19 @@
     mode: "0644"
   register: __dns_failover_watch_unit
 
-- name: Create the gdnsd drop-in directory
-  ansible.builtin.file:
-    path: /etc/systemd/system/gdnsd.service.d
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
 - name: Install the gdnsd start gate
-  ansible.builtin.copy:
-    src: dns-failover-gate
-    dest: /usr/local/lib/holdfast/dns-failover-gate
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-
-- name: Install the gdnsd drop-in
-  ansible.builtin.template:
-    src: gdnsd.conf.j2
-    dest: /etc/systemd/system/gdnsd.service.d/holdfast.conf
-    owner: root
-    group: root
-    mode: "0644"
+    files:
+      - directory: /etc/systemd/system/gdnsd.service.d
+        mode: "0755"
+      - dest: /usr/local/lib/holdfast/dns-failover-gate
+        src: dns-failover-gate
+        mode: "0755"
+      - dest: /etc/systemd/system/gdnsd.service.d/holdfast.conf
+        template: gdnsd.conf.j2
+        mode: "0644"
 
 # Keeps this server's region, unless another name server has a higher epoch. The initial region applies only if no
 # server has one.

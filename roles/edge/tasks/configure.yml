@@ -1,20 +1,15 @@
-- name: Create the configuration directory
-  ansible.builtin.file:
-    path: "/etc/holdfast/edge/{{ item }}"
-    state: directory
+- name: Write the edge's directories and Compose file
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: "{{ ['tls'] + (['public'] if edge_acme_names else []) }}"
-
-- name: Write the edge's Compose file
-  ansible.builtin.template:
-    src: edge.yaml.j2
-    dest: /opt/holdfast/edge.yaml
-    owner: root
-    group: root
-    mode: "0644"
-  when: not ansible_check_mode or edge_image != ''
+    files:
+      - directory: "/etc/holdfast/edge/{{ item }}"
+        mode: "0755"
+        loop: "{{ ['tls'] + (['public'] if edge_acme_names else []) }}"
+      - dest: /opt/holdfast/edge.yaml
+        template: edge.yaml.j2
+        mode: "0644"
+        when: not ansible_check_mode or edge_image != ''
 
 - name: Install the custom certificate and key
   ansible.builtin.import_tasks: given_certificate.yml

@@ -7,24 +7,20 @@
     quiet: true
   when: not ansible_check_mode
 
-- name: Write the Redis exporter's password
-  ansible.builtin.copy:
-    content: "{{ __exporters_passwords | to_json }}"
-    dest: /etc/holdfast/exporters/nodes/passwords.json
-    owner: "10002"
-    group: root
-    mode: "0400"
-  diff: false
-  no_log: true
-
-- name: Write the exporters' Compose file
-  ansible.builtin.template:
-    src: exporters.yaml.j2
-    dest: /opt/holdfast/exporters.yaml
+- name: Write the Redis exporter's password and the Compose file
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  when: not ansible_check_mode or exporters_image != ''
+    files:
+      - dest: /etc/holdfast/exporters/nodes/passwords.json
+        content: "{{ __exporters_passwords | to_json }}"
+        owner: "10002"
+        mode: "0400"
+        secret: true
+      - dest: /opt/holdfast/exporters.yaml
+        template: exporters.yaml.j2
+        mode: "0644"
+        when: not ansible_check_mode or exporters_image != ''
 
 - name: Validate and write the metrics proxy's configuration
   ansible.builtin.template:

@@ -19,40 +19,34 @@
   register: __exporters_packages
   when: __exporters_found.stdout_lines | first | default('') != 'installed'
 
-- name: Create the configuration directories
-  ansible.builtin.file:
-    path: "/etc/holdfast/exporters{{ item }}"
-    state: directory
+- name: Write the exporter's directories, certificate and key
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: "{{ [''] + (['/containers', '/containers/tls', '/nodes'] if exporters_containers else []) }}"
-
-# The exporter rereads these for each request, so a renewal needs no restart. The containers mount role pki's files
-# directly.
-- name: Write the exporter's certificate and key
-  ansible.builtin.copy:
-    src: "/etc/holdfast/tls/monitoring/{{ item }}"
-    remote_src: true
-    dest: "/etc/holdfast/exporters/{{ item }}"
-    owner: prometheus
-    group: root
-    mode: "0400"
-  loop: [tls.crt, tls.key, ca.pem]
-  when: not (ansible_check_mode and __exporters_packages is changed)
+    files:
+      - directory: "/etc/holdfast/exporters{{ item }}"
+        mode: "0755"
+        loop: "{{ [''] + (['/containers', '/containers/tls', '/nodes'] if exporters_containers else []) }}"
+      # The exporter rereads these for each request, so a renewal needs no restart. The containers mount role pki's
+      # files directly.
+      - dest: "/etc/holdfast/exporters/{{ item }}"
+        remote_src: "/etc/holdfast/tls/monitoring/{{ item }}"
+        owner: prometheus
+        mode: "0400"
+        loop: [tls.crt, tls.key, ca.pem]
+        when: not (ansible_check_mode and __exporters_packages is changed)
 
 - name: Configure the node exporter's collectors and allowed clients
-  ansible.builtin.template:
-    src: "{{ item.src }}"
-    dest: "{{ item.dest }}"
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  loop:
-    - {src: web.yml.j2, dest: /etc/holdfast/exporters/web.yml}
-    - {src: node-exporter.env.j2, dest: /etc/default/prometheus-node-exporter}
-  loop_control:
-    label: "{{ item.dest }}"
+    files:
+      - dest: /etc/holdfast/exporters/web.yml
+        template: web.yml.j2
+        mode: "0644"
+      - dest: /etc/default/prometheus-node-exporter
+        template: node-exporter.env.j2
+        mode: "0644"
   notify: Restart the host exporter
 
 - name: Start the node exporter

@@ -1,36 +1,26 @@
-- name: Create the rules directory
-  ansible.builtin.file:
-    path: /etc/holdfast/firewall
-    state: directory
+- name: Validate and write the rules, and install their unit
+  host_files:
     owner: root
     group: root
-    mode: "0700"
-
-- name: Validate and write the rules
-  ansible.builtin.copy:
-    content: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | replace('@hash@', __firewall_hash) }}"
-    dest: /etc/holdfast/firewall/candidate.nft
-    owner: root
-    group: root
-    mode: "0600"
-    validate: nft --check --file %s
-  when: not (ansible_check_mode and __firewall_packages is changed)
-
-- name: Install the firewall's systemd unit
-  ansible.builtin.copy:
-    src: holdfast-firewall.service
-    dest: /etc/systemd/system/holdfast-firewall.service
-    owner: root
-    group: root
-    mode: "0644"
-  register: __firewall_unit
+    files:
+      - directory: /etc/holdfast/firewall
+        mode: "0700"
+      - dest: /etc/holdfast/firewall/candidate.nft
+        content: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | replace('@hash@', __firewall_hash) }}"
+        mode: "0600"
+        validate: nft --check --file %s
+        when: not (ansible_check_mode and __firewall_packages is changed)
+      - dest: /etc/systemd/system/holdfast-firewall.service
+        src: holdfast-firewall.service
+        mode: "0644"
+  register: __firewall_files
 
 - name: Enable the firewall at boot
   ansible.builtin.systemd_service:
     name: holdfast-firewall.service
     enabled: true
-    daemon_reload: "{{ __firewall_unit is changed }}"
-  when: not (ansible_check_mode and __firewall_unit is changed)
+    daemon_reload: "{{ __firewall_files is changed }}"
+  when: not (ansible_check_mode and __firewall_files is changed)
 
 - name: Read the loaded rules
   ansible.builtin.command: nft list table inet holdfast

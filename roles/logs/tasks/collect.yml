@@ -1,16 +1,14 @@
 # Sets up the audit log collector on a monitor.
 - name: Create the collector's directories
-  ansible.builtin.file:
-    path: "{{ item.path }}"
-    state: directory
+  host_files:
     owner: root
-    group: "{{ item.group }}"
-    mode: "{{ item.mode }}"
-  loop:
-    - {path: /var/log/holdfast/hosts, group: adm, mode: "0750"}
-    - {path: /var/lib/prometheus/node-exporter, group: root, mode: "0755"}
-  loop_control:
-    label: "{{ item.path }}"
+    group: root
+    files:
+      - directory: /var/log/holdfast/hosts
+        group: adm
+        mode: "0750"
+      - directory: /var/lib/prometheus/node-exporter
+        mode: "0755"
 
 - name: Set up the log collector
   ansible.builtin.import_tasks: program.yml
@@ -30,18 +28,13 @@
     install_recommends: false
     lock_timeout: 900
 
-- name: Create lnav's format directory
-  ansible.builtin.file:
-    path: /etc/lnav/formats/holdfast
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
 - name: Install the lnav log format
-  ansible.builtin.copy:
-    src: lnav.json
-    dest: /etc/lnav/formats/holdfast/holdfast.json
+  host_files:
     owner: root
     group: root
-    mode: "0644"
+    files:
+      - directory: /etc/lnav/formats/holdfast
+        mode: "0755"
+      - dest: /etc/lnav/formats/holdfast/holdfast.json
+        src: lnav.json
+        mode: "0644"

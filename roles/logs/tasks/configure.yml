@@ -1,17 +1,17 @@
 - name: Create the directories
-  ansible.builtin.file:
-    path: "{{ item.path }}"
-    state: directory
+  host_files:
     owner: root
-    group: "{{ item.group }}"
-    mode: "{{ item.mode }}"
-  loop:
-    - {path: /etc/holdfast/logs, group: root, mode: "0755"}
-    - {path: /var/log/holdfast, group: adm, mode: "0750"}
-    - {path: /etc/systemd/system/rsyslog.service.d, group: root, mode: "0755"}
-    - {path: /etc/systemd/system/logrotate.timer.d, group: root, mode: "0755"}
-  loop_control:
-    label: "{{ item.path }}"
+    group: root
+    files:
+      - directory: /etc/holdfast/logs
+        mode: "0755"
+      - directory: /var/log/holdfast
+        group: adm
+        mode: "0750"
+      - directory: /etc/systemd/system/rsyslog.service.d
+        mode: "0755"
+      - directory: /etc/systemd/system/logrotate.timer.d
+        mode: "0755"
 
 - name: Find the containers' logs
   docker_root:
@@ -39,16 +39,15 @@
   when: not (ansible_check_mode and __logs_packages is changed)
 
 - name: Write the systemd drop-ins
-  ansible.builtin.copy:
-    src: "{{ item.src }}"
-    dest: "{{ item.dest }}"
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  loop:
-    - {src: rsyslog.service.conf, dest: /etc/systemd/system/rsyslog.service.d/60-holdfast.conf}
-    - {src: logrotate.timer.conf, dest: /etc/systemd/system/logrotate.timer.d/60-holdfast.conf}
-  loop_control:
-    label: "{{ item.dest }}"
+    files:
+      - dest: /etc/systemd/system/rsyslog.service.d/60-holdfast.conf
+        src: rsyslog.service.conf
+        mode: "0644"
+      - dest: /etc/systemd/system/logrotate.timer.d/60-holdfast.conf
+        src: logrotate.timer.conf
+        mode: "0644"
   register: __logs_units
   notify: Restart rsyslog

@@ -5,11 +5,23 @@
     mode: "0755"
   loop: [/usr/local/lib/holdfast, /var/lib/prometheus/node-exporter]
 
-- name: Write the forwarder's settings
-  ansible.builtin.copy:
-    content: "{{ __logs_receiver | to_nice_json }}\n"
-    dest: /etc/holdfast/logs/forward.json
-    mode: "0644"
+- name: Install the forwarder, its settings and its systemd unit
+  host_files:
+    owner: root
+    group: root
+    files:
+      - dest: /etc/holdfast/logs/forward.json
+        content: "{{ __logs_receiver | to_nice_json }}\n"
+        mode: "0644"
+      - dest: /usr/local/lib/holdfast/holdfast_textfile.py
+        src: "{{ role_path }}/../_common/module_utils/holdfast_textfile.py"
+        mode: "0644"
+      - dest: /usr/local/lib/holdfast/holdfast-logs-send
+        src: holdfast-logs-send
+        mode: "0755"
+      - dest: /etc/systemd/system/holdfast-logs-forward.service
+        src: holdfast-logs-forward.service
+        mode: "0644"
   vars:
     __logs_receiver:
       name: "{{ inventory_hostname }}"
@@ -17,19 +29,6 @@
       port: "{{ logs_forward_port | int }}"
       ca: "{{ lookup('given_pem', logs_forward_ca_file) if logs_forward_ca_file else '' }}"
       hides_addresses: "{{ logs_hides_addresses | bool }}"
-  register: __logs_forward_settings
-
-- name: Install the metric file writer
-  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
-
-- name: Install the forwarder and its systemd unit
-  ansible.builtin.copy:
-    src: "{{ item.path | basename }}"
-    dest: "{{ item.path }}"
-    mode: "{{ item.mode }}"
-  loop:
-    - {path: /usr/local/lib/holdfast/holdfast-logs-send, mode: "0755"}
-    - {path: /etc/systemd/system/holdfast-logs-forward.service, mode: "0644"}
   register: __logs_forward_files
 
 # Also restart if __logs_files changed: the forwarder runs the same script as the sender, and program.yml may have
@@ -38,8 +37,7 @@
   ansible.builtin.systemd_service:
     name: holdfast-logs-forward
     state: >-
-      {{ 'restarted' if [__logs_forward_settings, __logs_forward_files, __logs_files | default({})] | select('changed')
-      | list else 'started' }}
+      {{ 'restarted' if __logs_forward_files is changed or __logs_files | default({}) is changed else 'started' }}
     enabled: true
     daemon_reload: "{{ __logs_forward_files is changed }}"
   when: not ansible_check_mode

@@ -3,25 +3,25 @@
   ansible.builtin.include_tasks: receivers.yml
   when: not __monitoring_amtool.checked | default(false)
 
-- name: Create the configuration directories
-  ansible.builtin.file:
-    path: "/etc/holdfast/monitoring{{ item }}"
-    state: directory
+- name: Create the directories, and write the password for requests between monitors
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: ["", /rules, /consoles, /templates]
-
-- name: Write the password for requests between monitors
-  ansible.builtin.copy:
-    content: "{{ monitoring_password }}"
-    dest: /etc/holdfast/monitoring/password
-    owner: prometheus
-    group: root
-    mode: "0400"
-  diff: false
-  no_log: true
-  when: not (ansible_check_mode and __monitoring_packages is changed)
+    files:
+      - directory: /etc/holdfast/monitoring
+        mode: "0755"
+      - directory: /etc/holdfast/monitoring/rules
+        mode: "0755"
+      - directory: /etc/holdfast/monitoring/consoles
+        mode: "0755"
+      - directory: /etc/holdfast/monitoring/templates
+        mode: "0755"
+      - dest: /etc/holdfast/monitoring/password
+        content: "{{ monitoring_password }}"
+        owner: prometheus
+        mode: "0400"
+        secret: true
+        when: not (ansible_check_mode and __monitoring_packages is changed)
 
 # bcrypt hashes are salted, so rehash only if the stored hash does not match the password.
 - name: Write the password hashes, or show why htpasswd refuses
@@ -51,105 +51,88 @@
 # Hosts may read metrics and alerts, but only operators may create silences. `users` is the number of hashes to include,
 # which keeps the hashes out of the loop items.
 - name: Configure TLS and basic authentication
-  ansible.builtin.template:
-    src: web.yml.j2
-    dest: "/etc/holdfast/monitoring/{{ item.dest }}"
-    owner: prometheus
+  host_files:
+    owner: root
     group: root
-    mode: "0400"
-    validate: promtool check web-config %s
-  loop:
-    - {dest: web.yml, users: 2}
-    - {dest: alertmanager-web.yml, users: 1}
-  loop_control:
-    label: "{{ item.dest }}"
+    files:
+      - dest: "/etc/holdfast/monitoring/{{ item.dest }}"
+        template: web.yml.j2
+        owner: prometheus
+        mode: "0400"
+        validate: promtool check web-config %s
+        secret: true
+        loop:
+          - {dest: web.yml, users: 2}
+          - {dest: alertmanager-web.yml, users: 1}
   vars:
     __monitoring_hashes: "{{ __monitoring_users.stdout_lines | default([]) | reject('eq', 'made') | list }}"
-  diff: false
   when: not ansible_check_mode
 
-- name: Write the alert rules
-  ansible.builtin.template:
-    src: rules.yml.j2
-    dest: /etc/holdfast/monitoring/rules/rules.yml
-    owner: root
-    group: root
-    mode: "0644"
-    validate: "{{ omit if ansible_check_mode else 'promtool check rules %s' }}"
-
 - name: Validate and write the configuration files
-  ansible.builtin.template:
-    src: "{{ item.src }}.j2"
-    dest: "{{ item.dest | default('/etc/holdfast/monitoring/' ~ item.src) }}"
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-    validate: "{{ omit if ansible_check_mode else item.check | default(omit) }}"
-  loop:
-    - {src: settings.yml, dest: /etc/holdfast/monitoring/rules/settings.yml, check: promtool check rules %s}
-    - {src: cluster.yml}
-    - {src: amtool.yml}
-    - {src: tool.yml, dest: /etc/prometheus/amtool.yml}
-    - {src: blackbox.yml, check: prometheus-blackbox-exporter --config.check --config.file=%s}
-    - {src: scrape.yml, check: promtool check config --syntax-only %s}
-    - {src: prometheus.yml, check: promtool check config --syntax-only %s}
-  loop_control:
-    label: "{{ item.src }}"
-
-- name: Write the notification templates
-  ansible.builtin.copy:
-    content: "{{ __monitoring_templates[item] }}"
-    dest: "/etc/holdfast/monitoring/templates/{{ item }}"
-    owner: prometheus
-    group: root
-    mode: "0400"
-  loop: "{{ __monitoring_templates | list }}"
-  diff: false
-  when: not (ansible_check_mode and __monitoring_packages is changed)
-
-# Omit no_log, which would hide amtool's error message. That message cannot quote a secret, because amtool has already
-# accepted the receivers.
-- name: Configure Alertmanager's routes and receivers
-  ansible.builtin.template:
-    src: alertmanager.yml.j2
-    dest: /etc/holdfast/monitoring/alertmanager.yml
-    owner: prometheus
-    group: root
-    mode: "0400"
-    validate: "{{ omit if ansible_check_mode else 'amtool check-config %s' }}"
-  diff: false
-  when: not (ansible_check_mode and __monitoring_packages is changed)
-
-- name: Write the list of monitors for holdfast health
-  ansible.builtin.copy:
-    content: "{{ {'hosts': {}, 'monitors': monitoring_readers | combine({'ca_file': '/ca.pem'})} | to_json }}"
-    dest: /etc/holdfast/monitoring/readers.json
-    owner: root
-    group: root
-    mode: "0400"
-  diff: false
-  no_log: true
-  when: monitoring_health_image | length > 0
-
-- name: Install the holdfast health command
-  ansible.builtin.template:
-    src: holdfast.j2
-    dest: /usr/local/sbin/holdfast
-    owner: root
-    group: root
-    mode: "0755"
-  when: monitoring_health_image | length > 0
-
-- name: Write the daemons' command-line options
-  ansible.builtin.template:
-    src: "{{ item.src }}.env.j2"
-    dest: "/etc/default/{{ item.dest }}"
-    owner: root
-    group: root
-    mode: "0644"
-  loop:
-    - {src: prometheus, dest: prometheus}
-    - {src: alertmanager, dest: prometheus-alertmanager}
-    - {src: blackbox, dest: prometheus-blackbox-exporter}
-  loop_control:
-    label: "{{ item.dest }}"
+    files:
+      - dest: /etc/holdfast/monitoring/rules/rules.yml
+        template: rules.yml.j2
+        mode: "0644"
+        validate: promtool check rules %s
+      - dest: /etc/holdfast/monitoring/rules/settings.yml
+        template: settings.yml.j2
+        mode: "0644"
+        validate: promtool check rules %s
+      - dest: /etc/holdfast/monitoring/cluster.yml
+        template: cluster.yml.j2
+        mode: "0644"
+      - dest: /etc/holdfast/monitoring/amtool.yml
+        template: amtool.yml.j2
+        mode: "0644"
+      - dest: /etc/prometheus/amtool.yml
+        template: tool.yml.j2
+        mode: "0644"
+      - dest: /etc/holdfast/monitoring/blackbox.yml
+        template: blackbox.yml.j2
+        mode: "0644"
+        validate: prometheus-blackbox-exporter --config.check --config.file=%s
+      - dest: /etc/holdfast/monitoring/scrape.yml
+        template: scrape.yml.j2
+        mode: "0644"
+        validate: promtool check config --syntax-only %s
+      - dest: /etc/holdfast/monitoring/prometheus.yml
+        template: prometheus.yml.j2
+        mode: "0644"
+        validate: promtool check config --syntax-only %s
+      - dest: "/etc/holdfast/monitoring/templates/{{ item }}"
+        content: "{{ __monitoring_templates[item] }}"
+        owner: prometheus
+        mode: "0400"
+        secret: true
+        loop: "{{ __monitoring_templates | list }}"
+        when: not (ansible_check_mode and __monitoring_packages is changed)
+      # amtool's error message is shown. It cannot quote a secret, because amtool has already accepted the receivers.
+      - dest: /etc/holdfast/monitoring/alertmanager.yml
+        template: alertmanager.yml.j2
+        owner: prometheus
+        mode: "0400"
+        validate: amtool check-config %s
+        secret: true
+        when: not (ansible_check_mode and __monitoring_packages is changed)
+      # The command `holdfast health`, and the monitors that it asks.
+      - dest: /etc/holdfast/monitoring/readers.json
+        content: "{{ {'hosts': {}, 'monitors': monitoring_readers | combine({'ca_file': '/ca.pem'})} | to_json }}"
+        mode: "0400"
+        secret: true
+        when: monitoring_health_image | length > 0
+      - dest: /usr/local/sbin/holdfast
+        template: holdfast.j2
+        mode: "0755"
+        when: monitoring_health_image | length > 0
+      - dest: /etc/default/prometheus
+        template: prometheus.env.j2
+        mode: "0644"
+      - dest: /etc/default/prometheus-alertmanager
+        template: alertmanager.env.j2
+        mode: "0644"
+      - dest: /etc/default/prometheus-blackbox-exporter
+        template: blackbox.env.j2
+        mode: "0644"

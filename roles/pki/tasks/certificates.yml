@@ -1,13 +1,11 @@
 - name: Create the TLS directories
-  ansible.builtin.file:
-    path: "/etc/holdfast/tls/{{ item.name }}"
-    state: directory
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: "{{ pki_certificates }}"
-  loop_control:
-    label: "{{ item.name }}"
+    files:
+      - directory: "/etc/holdfast/tls/{{ item.name }}"
+        mode: "0755"
+        loop: "{{ pki_certificates }}"
 
 - name: Distribute the CA bundle
   ansible.builtin.import_tasks: trust.yml

@@ -1,23 +1,19 @@
-- name: Create the directories
-  ansible.builtin.file:
-    path: "{{ item }}"
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-  loop: [/etc/holdfast/certificates, /usr/local/lib/holdfast]
-
-- name: Install the metric file writer
-  ansible.builtin.import_tasks: ../../_common/tasks/textfile.yml
-
 - name: Install the programs
-  ansible.builtin.copy:
-    src: "holdfast-certificates-{{ item }}"
-    dest: "/usr/local/lib/holdfast/holdfast-certificates-{{ item }}"
+  host_files:
     owner: root
     group: root
-    mode: "0755"
-  loop: "{{ ['load', 'renew'] + (['serve'] if __pki_distributes else []) }}"
+    files:
+      - directory: /etc/holdfast/certificates
+        mode: "0755"
+      - directory: /usr/local/lib/holdfast
+        mode: "0755"
+      - dest: /usr/local/lib/holdfast/holdfast_textfile.py
+        src: "{{ role_path }}/../_common/module_utils/holdfast_textfile.py"
+        mode: "0644"
+      - dest: "/usr/local/lib/holdfast/holdfast-certificates-{{ item }}"
+        src: "holdfast-certificates-{{ item }}"
+        mode: "0755"
+        loop: "{{ ['load', 'renew'] + (['serve'] if __pki_distributes else []) }}"
   register: __pki_programs
 
 - name: Write the renewal settings

@@ -12,13 +12,14 @@
   register: __pki_supplied
 
 - name: Install the systemd units
-  ansible.builtin.template:
-    src: "holdfast-certificates-{{ item }}.j2"
-    dest: "/etc/systemd/system/holdfast-certificates-{{ item }}"
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  loop: [renew.service, renew.timer, serve.service]
+    files:
+      - dest: "/etc/systemd/system/holdfast-certificates-{{ item }}"
+        template: "holdfast-certificates-{{ item }}.j2"
+        mode: "0644"
+        loop: [renew.service, renew.timer, serve.service]
   register: __pki_units
 
 # On a host that is not a distributor, __pki_supplied is changed only if the host used to be one.

@@ -4,15 +4,14 @@
   register: __redis_node_directory
 
 - name: Write the nodes' configuration
-  ansible.builtin.template:
-    src: redis.conf.j2
-    dest: "/etc/holdfast/redis/{{ item.name }}/redis.conf"
+  host_files:
     owner: root
     group: root
-    mode: "0644"
-  loop: "{{ redis_node_nodes }}"
-  loop_control:
-    label: "{{ item.name }}"
+    files:
+      - dest: "/etc/holdfast/redis/{{ item.name }}/redis.conf"
+        template: redis.conf.j2
+        mode: "0644"
+        loop: "{{ redis_node_nodes }}"
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
 - name: Record the replication roles

@@ -32,41 +32,39 @@
     mode: a+x
 
 - name: Create the node's directories
-  ansible.builtin.file:
-    path: "{{ item.path }}"
-    state: directory
-    owner: "{{ item.owner }}"
+  host_files:
+    owner: root
     group: root
-    mode: "{{ item.mode }}"
-  loop:
-    - path: "{{ redis_node_data_directory }}/{{ node.name }}"
-      owner: "10002"
-      mode: "0700"
-    - path: "/etc/holdfast/redis/{{ node.name }}"
-      owner: "{{ '10002' if redis_node_has_agent | bool else 'root' }}"
-      mode: "0755"
-    - path: "/etc/holdfast/redis/{{ node.name }}/tls"
-      owner: root
-      mode: "0755"
-    - path: "/etc/holdfast/redis/{{ node.name }}/secrets"
-      owner: "10002"
-      mode: "0500"
-  loop_control:
-    label: "{{ item.path }}"
+    files:
+      - directory: "{{ redis_node_data_directory }}/{{ node.name }}"
+        owner: "10002"
+        mode: "0700"
+      - directory: "/etc/holdfast/redis/{{ node.name }}"
+        owner: "{{ '10002' if redis_node_has_agent | bool else 'root' }}"
+        mode: "0755"
+      - directory: "/etc/holdfast/redis/{{ node.name }}/tls"
+        mode: "0755"
+      - directory: "/etc/holdfast/redis/{{ node.name }}/secrets"
+        owner: "10002"
+        mode: "0500"
 
 - name: Create the marker files of a new node
-  ansible.builtin.copy:
-    content: "{{ item.content }}"
-    dest: "{{ item.dest }}"
-    owner: "10002"
+  host_files:
+    owner: root
     group: root
-    mode: "0600"
-  loop:
-    - {dest: "{{ redis_node_data_directory }}/{{ node.name }}/.node-new", content: ""}
-    - {dest: "{{ redis_node_data_directory }}/{{ node.name }}/.node-id", content: "{{ node.name }}\n"}
-    - {dest: "/etc/holdfast/redis/{{ node.name }}/recorded", content: "This node has had data on this host.\n"}
-  loop_control:
-    label: "{{ item.dest }}"
+    files:
+      - dest: "{{ redis_node_data_directory }}/{{ node.name }}/.node-new"
+        content: ""
+        owner: "10002"
+        mode: "0600"
+      - dest: "{{ redis_node_data_directory }}/{{ node.name }}/.node-id"
+        content: "{{ node.name }}\n"
+        owner: "10002"
+        mode: "0600"
+      - dest: "/etc/holdfast/redis/{{ node.name }}/recorded"
+        content: "This node has had data on this host.\n"
+        owner: "10002"
+        mode: "0600"
   when: >-
     __redis_node_data.results | selectattr('stat.exists') | length == 0
     and not (ansible_check_mode and not __redis_node_record.stat.exists)

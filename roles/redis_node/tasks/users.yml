@@ -1,16 +1,15 @@
 # Changes passwords without a restart: running nodes reload their ACLs and keep existing connections.
 - name: Write the ACL files
-  ansible.builtin.template:
-    src: users.acl.j2
-    dest: "/etc/holdfast/redis/{{ item.name }}/users.acl"
-    owner: "10002"
+  host_files:
+    owner: root
     group: root
-    mode: "0400"
-  loop: "{{ redis_node_nodes }}"
-  loop_control:
-    label: "{{ item.name }}"
-  diff: false
-  no_log: true
+    files:
+      - dest: "/etc/holdfast/redis/{{ item.name }}/users.acl"
+        template: users.acl.j2
+        owner: "10002"
+        mode: "0400"
+        secret: true
+        loop: "{{ redis_node_nodes }}"
 
 - name: Checksum the ACL files
   ansible.builtin.stat:
@@ -44,17 +43,16 @@
   when: not ansible_check_mode
 
 - name: Write the operator's password
-  ansible.builtin.copy:
-    content: "{{ redis_node_operator_password }}"
-    dest: "/etc/holdfast/redis/{{ item.name }}/secrets/operator_password"
-    owner: "10002"
+  host_files:
+    owner: root
     group: root
-    mode: "0400"
-  loop: "{{ redis_node_nodes }}"
-  loop_control:
-    label: "{{ item.name }}"
-  diff: false
-  no_log: true
+    files:
+      - dest: "/etc/holdfast/redis/{{ item.name }}/secrets/operator_password"
+        content: "{{ redis_node_operator_password }}"
+        owner: "10002"
+        mode: "0400"
+        secret: true
+        loop: "{{ redis_node_nodes }}"
 
 - name: Reload the ACLs on nodes that accept only the new password
   ansible.builtin.command: docker exec {{ item.item }} redis-cli -e acl load
@@ -91,13 +89,12 @@
   when: __redis_node_refusals | length > 0
 
 - name: Record the loaded ACLs
-  ansible.builtin.copy:
-    content: "{{ item.stat.checksum }}"
-    dest: "/etc/holdfast/redis/{{ item.item.name }}/users.loaded"
+  host_files:
     owner: root
     group: root
-    mode: "0600"
-  loop: "{{ __redis_node_users.results }}"
-  loop_control:
-    label: "{{ item.item.name }}"
+    files:
+      - dest: "/etc/holdfast/redis/{{ item.item.name }}/users.loaded"
+        content: "{{ item.stat.checksum }}"
+        mode: "0600"
+        loop: "{{ __redis_node_users.results }}"
   when: not ansible_check_mode

@@ -1,22 +1,16 @@
-- name: Write the registry's certificate and key
-  ansible.builtin.copy:
-    src: "/etc/holdfast/tls/registry/{{ item }}"
-    remote_src: true
-    dest: "/etc/docker/registry/{{ item }}"
-    owner: docker-registry
-    group: root
-    mode: "0400"
-  loop: [tls.crt, tls.key]
-  when: not (ansible_check_mode and __registry_packages is changed)
-  notify: Restart the registry
-
-- name: Write the registry's configuration
-  ansible.builtin.template:
-    src: config.yml.j2
-    dest: /etc/docker/registry/config.yml
+- name: Write the registry's certificate, key and configuration
+  host_files:
     owner: root
     group: root
-    mode: "0644"
+    files:
+      - dest: "/etc/docker/registry/{{ item }}"
+        remote_src: "/etc/holdfast/tls/registry/{{ item }}"
+        owner: docker-registry
+        mode: "0400"
+        loop: [tls.crt, tls.key]
+      - dest: /etc/docker/registry/config.yml
+        template: config.yml.j2
+        mode: "0644"
   when: not (ansible_check_mode and __registry_packages is changed)
   notify: Restart the registry
 

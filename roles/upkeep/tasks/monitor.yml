@@ -1,27 +1,28 @@
-- name: Create the program directory
-  ansible.builtin.file:
-    path: /usr/local/lib/holdfast
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
 - name: Install the update check
-  ansible.builtin.copy:
-    src: "{{ role_path }}/{{ item.src }}"
-    dest: "{{ item.directory }}/{{ item.src | basename }}"
+  host_files:
     owner: root
     group: root
-    mode: "{{ item.mode }}"
-  loop:
-    - {directory: /usr/local/lib/holdfast, src: ../images/files/inspect.sh, mode: "0644"}
-    - {directory: /usr/local/lib/holdfast, src: ../_common/module_utils/holdfast_textfile.py, mode: "0644"}
-    - {directory: /usr/local/lib/holdfast, src: module_utils/upkeep_reboot.py, mode: "0644"}
-    - {directory: /usr/local/lib/holdfast, src: files/holdfast-updates, mode: "0755"}
-    - {directory: /etc/systemd/system, src: files/holdfast-updates.service, mode: "0644"}
-    - {directory: /etc/systemd/system, src: files/holdfast-updates.timer, mode: "0644"}
-  loop_control:
-    label: "{{ item.src | basename }}"
+    files:
+      - directory: /usr/local/lib/holdfast
+        mode: "0755"
+      - dest: /usr/local/lib/holdfast/inspect.sh
+        src: "{{ role_path }}/../images/files/inspect.sh"
+        mode: "0644"
+      - dest: /usr/local/lib/holdfast/holdfast_textfile.py
+        src: "{{ role_path }}/../_common/module_utils/holdfast_textfile.py"
+        mode: "0644"
+      - dest: /usr/local/lib/holdfast/upkeep_reboot.py
+        src: "{{ role_path }}/module_utils/upkeep_reboot.py"
+        mode: "0644"
+      - dest: /usr/local/lib/holdfast/holdfast-updates
+        src: holdfast-updates
+        mode: "0755"
+      - dest: /etc/systemd/system/holdfast-updates.service
+        src: holdfast-updates.service
+        mode: "0644"
+      - dest: /etc/systemd/system/holdfast-updates.timer
+        src: holdfast-updates.timer
+        mode: "0644"
   register: __upkeep_files
 
 - name: Start the update check's timer
