@@ -34,9 +34,8 @@ TURN = threading.RLock()
 POLL_SECONDS = 0.02
 #: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin
 #: can too.
-ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()} | {
-    "host_files"
-}
+ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
+ACTIONS |= {"host_files", "host_packages"}
 start_otherwise = WorkerProcess.start
 
 

@@ -203,7 +203,7 @@ def the_lab_has_every_package(root: Path) -> list[str]:
     for role in roles(root):
         own = load(role / "vars/main.yml") if (role / "vars/main.yml").exists() else {}
         for path, task in role_tasks(role):
-            named = task.get("ansible.builtin.apt", {}).get("name", [])
+            named = task.get("host_packages", task.get("ansible.builtin.apt", {})).get("name", [])
             texts = [str([named] if "{{" not in str(named) else named)]
             texts += [str(own[variable]) for variable in re.findall(r"__\w+_packages", texts[0])]
             wanted = {
@@ -262,13 +262,15 @@ GOOD = {
   host_files: {files: [{dest: /z, template: lamp.j2, secret: true}]}
 - name: Install the lamp
   ansible.builtin.apt: {name: lamp, lock_timeout: 900}
+- name: Install its plug
+  host_packages: {name: plug}
 """,
     "roles/lamp/tasks/preflight.yml": "[]\n",
     "roles/lamp/templates/lamp.j2": "{{ lamp_password }} {{ lamp_watts | int }}\n",
     "roles/lamp/handlers/main.yml": "- name: Restart the lamp\n",
     "roles/lamp/README.md": "",
     "roles/lamp/vars/main.yml": "__lamp_packages: [lamp, shade]\n",
-    LAB_PACKAGES: "lamp\n",
+    LAB_PACKAGES: "lamp\nplug\n",
     "playbooks/site.yml": "- tasks:\n    - ansible.builtin.import_role: {name: lamp, tasks_from: preflight}\n",
 }
 MAIN, DEFAULTS, META = "roles/lamp/tasks/main.yml", "roles/lamp/defaults/main.yml", "roles/lamp/meta/argument_specs.yml"
@@ -299,6 +301,7 @@ BREAKS: list[Break] = [
     (secrets_are_not_shown, MAIN, ", secret: true", ""),
     (packages_wait_for_other_installers, MAIN, ", lock_timeout: 900", ""),
     (the_lab_has_every_package, MAIN, "name: lamp,", "name: bulb,"),
+    (the_lab_has_every_package, MAIN, "name: plug", "name: bulb"),
     (
         the_lab_has_every_package,
         MAIN,

@@ -1,9 +1,6 @@
 - name: Install dehydrated
-  ansible.builtin.apt:
+  host_packages:
     name: dehydrated
-    state: present
-    install_recommends: false
-    lock_timeout: 900
 
 - name: Create the configuration directory
   ansible.builtin.file:

@@ -8,19 +8,7 @@
   loop: [auditd.service, audit-rules.service]
   when: not audit_owns_kernel | bool
 
-- name: Check whether auditd is installed
-  ansible.builtin.command:
-    argv: [dpkg-query, --show, "--showformat=${db:Status-Status} ", auditd]
-  register: __audit_found_packages
-  changed_when: false
-  failed_when: __audit_found_packages.rc not in [0, 1]
-  check_mode: false
-
 - name: Install auditd
-  ansible.builtin.apt:
+  host_packages:
     name: auditd
-    state: present
-    install_recommends: false
-    lock_timeout: 900
   register: __audit_packages
-  when: __audit_found_packages.stdout != 'installed '

@@ -1,7 +1,4 @@
 - name: Install restic
-  ansible.builtin.apt:
+  host_packages:
     name: "{{ ['restic'] + (['openssh-client'] if __backup_kind == 'sftp' else []) }}"
-    state: present
-    install_recommends: false
-    lock_timeout: 900
   register: __backup_packages

@@ -1,9 +1,6 @@
 - name: Install the repository server's packages
-  ansible.builtin.apt:
+  host_packages:
     name: "{{ ['restic'] + __backup_server_more_packages[__backup_kind] }}"
-    state: present
-    install_recommends: false
-    lock_timeout: 900
   register: __backup_server_packages
 
 - name: Write the restore image's Dockerfile

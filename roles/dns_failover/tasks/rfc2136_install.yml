@@ -1,7 +1,4 @@
 - name: Install dnspython
-  ansible.builtin.apt:
+  host_packages:
     name: python3-dnspython
-    state: present
-    install_recommends: false
-    lock_timeout: 900
   register: __dns_failover_packages

@@ -11,11 +11,8 @@
   check_mode: false
 
 - name: Install the node exporter
-  ansible.builtin.apt:
+  host_packages:
     name: prometheus-node-exporter
-    state: present
-    install_recommends: false
-    lock_timeout: 900
   register: __exporters_packages
   when: __exporters_found.stdout_lines | first | default('') != 'installed'
 

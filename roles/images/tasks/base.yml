@@ -22,10 +22,8 @@
       when: __images_pull.rc != 0
       block:
         - name: Install mmdebstrap
-          ansible.builtin.apt:
+          host_packages:
             name: mmdebstrap
-            install_recommends: false
-            lock_timeout: 900
 
         - name: Create the build directory
           ansible.builtin.file:

@@ -22,11 +22,8 @@
       max_bytes: "{{ logs_collected_max_bytes | int }}"
 
 - name: Install lnav
-  ansible.builtin.apt:
+  host_packages:
     name: lnav
-    state: present
-    install_recommends: false
-    lock_timeout: 900
 
 - name: Install the lnav log format
   host_files:
