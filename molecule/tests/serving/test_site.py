@@ -1,14 +1,18 @@
-"""site.yml on a deployed lab: idempotence and check mode."""
+"""site.yml on a deployed lab: idempotence, check mode and the number of task results."""
 
 import re
 import subprocess
 import time
 
 import pytest
+from holdfast_cli.dev.benchmark_numbers import task_results
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, play
 from tests.support.lab.machine_speed import yardstick
+
+#: The task results of `second_run`, including skipped ones.
+TASK_RESULTS = 812
 
 
 @pytest.mark.long
@@ -48,3 +52,11 @@ def test_a_second_run_changes_nothing(second_run):
     assert re.findall(r"^lab-\S+ .*changed=(\d+)", second_run.stdout, re.MULTILINE) == ["0", "0"], second_run.stdout[
         -4000:
     ]
+
+
+def test_the_task_results_of_a_second_run_stay_within_a_tenth(second_run):
+    """Each result costs time, and their number does not depend on the machine.
+
+    If it has grown, combine tasks, for example with host_files. If it has shrunk, lower TASK_RESULTS.
+    """
+    assert task_results(second_run.stdout) == pytest.approx(TASK_RESULTS, rel=0.1)
