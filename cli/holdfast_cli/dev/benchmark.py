@@ -23,6 +23,8 @@ from . import benchmark_numbers as numbers
 
 CLONE = paths.ROOT / ".cache/benchmark"
 ROWS = ("lab", "site", "verify", "setting", "drill")
+#: The last step of `bin/lab` that does not count. It and those before it build the images and .venv.
+PREPARED = "Create the Python environment"
 
 
 def commit_hash(name: str) -> str:
@@ -93,9 +95,10 @@ class Side:
     def take_turn(self, rows: list[str]) -> None:
         self.check_out()
         if "lab" in rows:
-            for command in ("create", "down"):  # prepares the images and .venv, which do not count
-                self.run(lab(command))
-            self.record("bin/lab", self.run(lab("up")))
+            self.run(lab("down"))
+            run = self.run(lab("up"))
+            run.seconds -= next(moment for moment, line in run.lines if PREPARED in line)
+            self.record("bin/lab", run)
         elif not (CLONE / ".lab/versions.lock.yml").exists():
             self.run(lab("up"))
         self.site(measured="site" in rows)

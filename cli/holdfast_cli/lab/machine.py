@@ -301,10 +301,7 @@ def share_base_image(report: Report, host: str) -> None:
     The archive is stored at the path where roles/images would otherwise build it.
     """
     pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE])
-    if (
-        pulled.strip() != "0"
-        or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0
-    ):
+    if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/etc/holdfast"]).returncode == 0:
         return
     pack = f"made=$(docker create {BASE_IMAGE} true); trap 'docker rm $made' EXIT; docker export $made"
     keep = (
@@ -317,19 +314,27 @@ def share_base_image(report: Report, host: str) -> None:
     )
 
 
-def host_image(report: Report) -> tuple[str, str]:
-    """Build the lab host image, tagged with the hash of its inputs. Returns (image, note)."""
-    packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
-    base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
-    inputs = (
-        base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
+def host_image(report: Report, preinstalled: bool = False) -> tuple[str, str]:
+    """Build the lab host image, tagged with the hash of its inputs. Returns (image, note).
+
+    It is a minimal Debian. With `preinstalled`, it also has the packages that the playbooks install on every host.
+    """
+    cached, installed = (
+        " ".join((paths.HOST_IMAGE / f"{kind}-packages.txt").read_text().split()) for kind in ("cached", "installed")
     )
-    name = "holdfast-lab-host:" + hashlib.sha256(inputs.encode()).hexdigest()[:12]
+    arguments = {
+        "BASE_IMAGE": BASE_IMAGE,
+        "CACHED_PACKAGES": cached,
+        "INSTALLED_PACKAGES": installed if preinstalled else "",
+    }
+    options = [f"--build-arg={name}={value}" for name, value in arguments.items()]
+    base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
+    inputs = [base, *options, *((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))]
+    name = "holdfast-lab-host:" + hashlib.sha256("".join(inputs).encode()).hexdigest()[:12]
     if has_image(name):
         return name, "there"
     report.command(
-        ["docker", "build", "-t", name, "--build-arg", f"BASE_IMAGE={BASE_IMAGE}",
-         "--build-arg", f"CACHED_PACKAGES={' '.join(packages)}", str(paths.HOST_IMAGE)],
+        ["docker", "build", "-t", name, *options, str(paths.HOST_IMAGE)],
         cause="the image of the lab's hosts could not be built",
-    )  # fmt: skip
+    )
     return name, "built"

@@ -107,7 +107,7 @@ def _milliseconds(text: str) -> int:
 def up(args: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
     try:
-        lab = _create(report, _prepare_machine(report))
+        lab = _create(report, _prepare_machine(report, preinstalled=True))
         if args.witness:
             inventory.add_witness()
         serving = (
@@ -130,7 +130,7 @@ def up(args: argparse.Namespace) -> int:
 def reset(args: argparse.Namespace) -> int:
     report = _checked_report("reset", 8)
     try:
-        image = _prepare_machine(report)
+        image = _prepare_machine(report, preinstalled=True)
         with report.step("Remove the lab") as step:
             step.note = hosts.remove(report, any_owner=False)
             delays.remove()
@@ -163,7 +163,7 @@ def reset(args: argparse.Namespace) -> int:
 def create(_: argparse.Namespace) -> int:
     report = _checked_report("create", 7)
     try:
-        _create(report, _prepare_machine(report))
+        _create(report, _prepare_machine(report, preinstalled=False))
     except Problem as problem:
         report.fail(problem)
         return 1
@@ -191,7 +191,7 @@ def _lock() -> None:
         ) from None
 
 
-def _prepare_machine(report: Report) -> str:
+def _prepare_machine(report: Report, preinstalled: bool) -> str:
     """Set up Docker, the images and the Python environment. Returns the name of the host image."""
     # in parallel: the next steps do not need it
     environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
@@ -200,7 +200,7 @@ def _prepare_machine(report: Report) -> str:
     with report.step("Prepare the Debian base image") as step:
         step.note = machine.base_image(report)
     with report.step("Build the host image") as step:
-        image, step.note = machine.host_image(report)
+        image, step.note = machine.host_image(report, preinstalled)
     with report.step(f"Create the Python environment ({paths.shown(paths.VENV)})") as step:
         step.note = environment.result()
     return image

@@ -37,6 +37,14 @@ RUN mkdir -p /usr/libexec/lab \
  && dpkg-divert --local --rename --divert /usr/libexec/lab/rsyslogd --add /usr/sbin/rsyslogd \
  && ln -s ../libexec/lab/rsyslogd /usr/sbin/rsyslogd
 
+# `bin/lab up` and `reset` install here, once, what the playbooks would install on every host.
+# The first boot enables every unit. Mask those that the playbooks mask: nftables.service would flush the rules for Docker's DNS.
+ARG INSTALLED_PACKAGES=""
+RUN if [ -n "${INSTALLED_PACKAGES}" ]; then \
+      DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${INSTALLED_PACKAGES} \
+      && systemctl mask auditd.service audit-rules.service nftables.service; \
+    fi
+
 COPY boot.sh /boot.sh
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/bin/sh", "/boot.sh"]
