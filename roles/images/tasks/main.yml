@@ -23,7 +23,7 @@
   when: images_refresh | bool
 
 - name: Prepare the base image
-  ansible.builtin.import_tasks: base.yml
+  ansible.builtin.include_tasks: base.yml
   when: __images_wanted | length > 0
 
 - name: Build, push and record one image

@@ -1,7 +1,3 @@
-# Paths that are not sources of an image, relative to its directory: tests, caches, build output and the secrets of
-# bin/quickstart.
-__images_ignored: (^|/)(build|tests|benchmarks|__pycache__|\.secrets|\.[a-z_]+_cache|[^/]+\.egg-info)/
-
 # Where the control machine packs an image's sources before they go to the operations host.
 __images_archive: >-
   {{ lookup('ansible.builtin.env', 'TMPDIR')
