@@ -52,71 +52,10 @@
   any_errors_fatal: true
   tags: always
   vars_files: [vars/reached.yml]
-  vars:
-    # Check these variables' types: an unrecognized string would count as false, and a string instead of a list would be
-    # split into characters.
-    switches:
-      - acme_accepts_terms
-      - app_audit_pseudonymise
-      - audit_owns_kernel
-      - backup_wanted
-      - baseline_keeps_time
-      - docker_engine_builds_images
-      - drills_allowed
-      - monitoring_wanted
-      - network_checks_connections
-      - pki_accepts_new_ca
-      - verify_strict
-      - witness_wanted
-    lists:
-      - baseline_ntp_servers
-      - certificate_distributors
-      - dns_failover_asked_servers
-      - dns_failover_left_out
-      - edge_extra_addresses
-      - edge_server_names
-      - firewall_admin_networks
-      - load_balancer_addresses
-      - load_balancer_names
-      - load_balancer_networks
-      - logs_service_events
-      - verify_ignored_advisories
+  roles: [_common]
   tasks:
-    - name: Check boolean variables
-      ansible.builtin.assert:
-        that: invalid | length == 0
-        fail_msg: "Not a boolean: {{ invalid | map('join', '=') | join(', ') }}. Use true or false."
-        quiet: true
-      vars:
-        invalid: >-
-          {{ switches | zip(q('ansible.builtin.vars', *switches, default=true) | map('string') | map('lower'))
-             | rejectattr('1', 'in', ['true', 'false', 'yes', 'no', 'on', 'off', '1', '0']) }}
-    - name: Check list variables
-      ansible.builtin.assert:
-        that: invalid | length == 0
-        fail_msg: >-
-          Not a list: {{ invalid | join(', ') }}. In an INI file, write {{ invalid | first | default('') }}=["a", "b"].
-          On the command line, write -e '{"{{ invalid | first | default('') }}": ["a", "b"]}'.
-        quiet: true
-      vars:
-        invalid: >-
-          {{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}
-    - name: Check the load balancer's names
-      ansible.builtin.assert:
-        that: >-
-          load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length
-          == 0
-        fail_msg: >-
-          load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port,
-          such as kv.example.net.
-        quiet: true
-    - name: Check the load balancer's drain time
-      ansible.builtin.assert:
-        that: load_balancer_drain_seconds | string is match('[0-9]+$')
-        fail_msg: >-
-          load_balancer_drain_seconds is {{ load_balancer_drain_seconds }}. Use whole seconds without a unit, such as
-          90.
-        quiet: true
+    - name: Check the variables' types
+      ansible.builtin.import_tasks: tasks/check_types.yml
     - name: Check the certificate settings
       ansible.builtin.import_tasks: tasks/check_certificates.yml
     - name: Check that the checkout is current

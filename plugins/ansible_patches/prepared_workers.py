@@ -33,7 +33,7 @@ start_process = WorkerProcess.start
 COMPUTING = {
     f"ansible.builtin.{name}"
     for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
-}
+} | {"assert_all", "review_change"}
 
 
 def load_plugins() -> None:

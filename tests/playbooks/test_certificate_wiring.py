@@ -45,7 +45,7 @@ def prepare_acme(place: Path, prod: Path, **given):
     play = {"hosts": "zones:operations", "gather_facts": False, "any_errors_fatal": True, "vars": LOCAL | HERE}
     tasks = [task_file("check_certificates"), task_file("create_keys")]
     (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
-    (place / "play.yml").write_text(yaml.safe_dump([play | {"tasks": tasks}]))
+    (place / "play.yml").write_text(yaml.safe_dump([play | {"roles": ["_common"], "tasks": tasks}]))
     return playbook(place / "play.yml", "-i", prod, "-e", json.dumps(ACME | given))
 
 

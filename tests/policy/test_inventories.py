@@ -103,8 +103,8 @@ def preflight_knows_switches_and_lists(root: Path) -> list[str]:
     }
     known = {
         name
-        for play in load(root / "playbooks/preflight.yml")
-        for names in play.get("vars", {}).values()
+        for task in load(root / "playbooks/tasks/check_types.yml")
+        for names in task.get("vars", {}).values()
         for name in names
     }
     violations = []
@@ -114,7 +114,7 @@ def preflight_knows_switches_and_lists(root: Path) -> list[str]:
                 isinstance(value, list) and options.get(name, {}).get("elements") == "str" and "{{" not in str(value)
             )
             if (isinstance(value, bool) or of_names) and name not in known:
-                violations.append(f"playbooks/preflight.yml does not check {name}")
+                violations.append(f"playbooks/tasks/check_types.yml does not check {name}")
     return violations
 
 
@@ -184,7 +184,7 @@ GOOD = {
     LAMP: 'lamp_password: "{{ vault_lamp_password }}"\nlamp_user: bob\nlamp_image: "{{ lamp_images.a }}"\n',
     f"{GROUP_VARS}/all/use.yml": "lamp_is_on: true\nlamp_rooms: [hall]\n",
     f"{GROUP_VARS}/all/shade.yml": "shade_password: \"{{ lamp_password if lamp_rooms else '' }}\"\n",
-    "playbooks/preflight.yml": "- hosts: all\n  vars: {switches: [lamp_is_on], lists: [lamp_rooms]}\n",
+    "playbooks/tasks/check_types.yml": "- vars: {switches: [lamp_is_on], lists: [lamp_rooms]}\n",
     "playbooks/group_vars/all.yml": 'lamp_plug: "{{ vault_lamp_password }}"\n',
     "playbooks/site.yml": "- hosts: all\n  vars:\n    lamp_list: []\n",
     "roles/lamp/meta/argument_specs.yml": "argument_specs: {main: {options: "
@@ -193,8 +193,8 @@ GOOD = {
 BREAKS: list[Break] = [
     (lab_settings_have_reasons, CONTAINERS, "false\n", "false\nlamp_rooms: []\n"),
     (sets_what_roles_require, LAMP, "lamp_user: bob\n", ""),
-    (preflight_knows_switches_and_lists, "playbooks/preflight.yml", "lamp_is_on", "lamp_burns"),
-    (preflight_knows_switches_and_lists, "playbooks/preflight.yml", "lamp_rooms", "lamp_halls"),
+    (preflight_knows_switches_and_lists, "playbooks/tasks/check_types.yml", "lamp_is_on", "lamp_burns"),
+    (preflight_knows_switches_and_lists, "playbooks/tasks/check_types.yml", "lamp_rooms", "lamp_halls"),
     (secrets_come_from_the_vault, LAMP, "{{ vault_lamp_password }}", "changeme"),
     (secrets_come_from_the_vault, LAMP, "{{ vault_lamp_password }}", "{{ lamp_user }}"),
     (secrets_come_from_the_vault, LAMP, "{{ vault_lamp_password }}", "{{ vault_lamp_password | default('x') }}"),

@@ -56,4 +56,4 @@ def test_preflight_refuses_ports_held_by_anything_but_docker(tmp_path, role):
         done = check(engine, proxy)
         assert done.returncode == 0, done.stdout
         done = check(engine, other)
-        assert done.returncode != 0 and f"Port {other} of here " in " ".join(done.stdout.split()), done.stdout
+        assert done.returncode != 0 and f"Port {other} " in " ".join(done.stdout.split()), done.stdout

@@ -1,37 +1,31 @@
-- name: Assert that this host has a node
-  ansible.builtin.assert:
-    that: backup_nodes | length > 0
-    fail_msg: >-
-      No node in the region has host: {{ inventory_hostname }}. Add the zone's node to `regions` in the inventory's
-      group_vars/all/regions.yml.
-    quiet: true
+- name: Check the backup settings
+  assert_all:
+    checks:
+      - that: backup_nodes | length > 0
+        fail_msg: >-
+          No node in the region has host: {{ inventory_hostname }}. Add the zone's node to `regions` in the inventory's
+          group_vars/all/regions.yml.
+
+      - that:
+          - backup_redis_password | length >= 32
+          - backup_repository_password | length >= 32
+          - backup_server_secret | length >= 32
+          - backup_repository_password != backup_server_secret
+        fail_msg: >-
+          backup_redis_password, backup_repository_password and backup_server_secret need 32 characters or more,
+          and the last two must differ. Set vault_redis_node_backup_password, vault_backup_repository_password and
+          vault_backup_server_secret (playbooks/secrets.yml generates them).
+
+      - that:
+          - backup_aof_minutes | int >= 1 and backup_aof_minutes | int <= 5
+          - backup_census_hours | int >= 1 and backup_census_hours | int <= 23
+          - backup_local_hours | int >= 48
+        fail_msg: >-
+          backup_aof_minutes ({{ backup_aof_minutes }}) must be 1 to 5, backup_census_hours ({{ backup_census_hours }})
+          1 to 23, and backup_local_hours ({{ backup_local_hours }}) 48 or more.
 
 - name: Validate the repository settings
   ansible.builtin.import_tasks: access_preflight.yml
-
-- name: Assert that the secrets are strong and distinct
-  ansible.builtin.assert:
-    that:
-      - backup_redis_password | length >= 32
-      - backup_repository_password | length >= 32
-      - backup_server_secret | length >= 32
-      - backup_repository_password != backup_server_secret
-    fail_msg: >-
-      backup_redis_password, backup_repository_password and backup_server_secret need 32 characters or more,
-      and the last two must differ. Set vault_redis_node_backup_password, vault_backup_repository_password and
-      vault_backup_server_secret (playbooks/secrets.yml generates them).
-    quiet: true
-
-- name: Validate the backup intervals
-  ansible.builtin.assert:
-    that:
-      - backup_aof_minutes | int >= 1 and backup_aof_minutes | int <= 5
-      - backup_census_hours | int >= 1 and backup_census_hours | int <= 23
-      - backup_local_hours | int >= 48
-    fail_msg: >-
-      backup_aof_minutes ({{ backup_aof_minutes }}) must be 1 to 5, backup_census_hours ({{ backup_census_hours }}) 1 to
-      23, and backup_local_hours ({{ backup_local_hours }}) 48 or more.
-    quiet: true
 
 - name: Find the mounts of the data and store directories
   ansible.builtin.shell: >-

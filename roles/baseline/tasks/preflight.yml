@@ -3,21 +3,18 @@
     gather_subset: ["!all", "!min", "distribution", "pkg_mgr", "python", "service_mgr"]
   when: ansible_facts.distribution is not defined
 
-- name: Assert that the host runs Debian 13
-  ansible.builtin.assert:
-    that: ansible_facts.distribution == 'Debian' and ansible_facts.distribution_major_version == '13'
-    fail_msg: >-
-      {{ inventory_hostname }} runs {{ ansible_facts.distribution }} {{ ansible_facts.distribution_version }};
-      Holdfast is tested on Debian 13 only. Install Debian 13 or take the host out of the inventory.
-    quiet: true
+- name: Check the operating system and the extra CA certificates
+  assert_all:
+    checks:
+      - that: ansible_facts.distribution == 'Debian' and ansible_facts.distribution_major_version == '13'
+        fail_msg: >-
+          {{ inventory_hostname }} runs {{ ansible_facts.distribution }} {{ ansible_facts.distribution_version }};
+          Holdfast is tested on Debian 13 only. Install Debian 13 or take the host out of the inventory.
 
-- name: Assert that the extra CA certificates can be read on the control machine
-  ansible.builtin.assert:
-    that: __baseline_fault == ''
-    fail_msg: >-
-      baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}.
-      Fix the file, or set '' for none.
-    quiet: true
+      - that: __baseline_fault == ''
+        fail_msg: >-
+          baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}.
+          Fix the file, or set '' for none.
   vars:
     __baseline_fault: >-
       {{ '' if baseline_extra_ca_certificates == ''

@@ -1,27 +1,22 @@
-- name: Assert that an admin network is set
-  ansible.builtin.assert:
-    that: firewall_admin_networks | length > 0
-    fail_msg: >-
-      firewall_admin_networks is empty, which would block all SSH access. List the networks of the control machine and
-      the on-call staff.
-    quiet: true
+- name: Check the networks and openings
+  assert_all:
+    checks:
+      - that: firewall_admin_networks | length > 0
+        fail_msg: >-
+          firewall_admin_networks is empty, which would block all SSH access. List the networks of the control machine
+          and the on-call staff.
 
-- name: Validate the networks
-  ansible.builtin.assert:
-    that: __firewall_wrong_networks | length == 0
-    fail_msg: >-
-      {{ __firewall_wrong_networks | map('regex_replace', '^|$', "'") | join(', ') }} in firewall_admin_networks,
-      served_networks, firewall_openings or firewall_extra_openings is not a valid network.
-      Use a form such as 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
-    quiet: true
+      - that: __firewall_wrong_networks | length == 0
+        fail_msg: >-
+          {{ __firewall_wrong_networks | map('regex_replace', '^|$', "'") | join(', ') }} in firewall_admin_networks,
+          served_networks, firewall_openings or firewall_extra_openings is not a valid network.
+          Use a form such as 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
 
-- name: Validate the openings
-  ansible.builtin.assert:
-    that: __firewall_wrong_openings | length == 0
-    fail_msg: >-
-      firewall_extra_openings or firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has missing or invalid
-      ports, or no source. Set `ports` to integers from 1 to 65535 and `from` to networks, or remove the opening.
-    quiet: true
+      - that: __firewall_wrong_openings | length == 0
+        fail_msg: >-
+          firewall_extra_openings or firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has missing or
+          invalid ports, or no source. Set `ports` to integers from 1 to 65535 and `from` to networks, or remove the
+          opening.
 
 - name: Read the SSH port
   ansible.builtin.import_tasks: ssh_port.yml

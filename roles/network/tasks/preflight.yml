@@ -1,11 +1,14 @@
 - name: Read the hosts' state
   ansible.builtin.import_tasks: state.yml
 
-- name: Assert that the addresses are valid and on the host's interfaces
-  ansible.builtin.assert:
-    that: __network_problems | length == 0
-    fail_msg: "{{ __network_problems | join(' ') }}"
-    quiet: true
+- name: Check the addresses and the declared round trip
+  assert_all:
+    checks:
+      - that: __network_problems | length == 0
+        fail_msg: "{{ __network_problems | join(' ') }}"
+
+      - that: network_round_trip_ms | string is match('[0-9]+([.][0-9]+)?$')
+        fail_msg: "zone_round_trip_ms is '{{ network_round_trip_ms }}'. Use milliseconds without a unit, such as 80."
   vars:
     __network_problems: "{{ __network_hosts | network_address_problems(inventory_hostname) }}"
 
@@ -22,12 +25,6 @@
     __network_targets: "{{ __network_hosts | network_ports(inventory_hostname, firewalled=false) }}"
     __network_state_note: Nothing was changed.
   when: network_checks_connections | bool and __network_targets | length > 0
-
-- name: Assert that the declared round trip is a number
-  ansible.builtin.assert:
-    that: network_round_trip_ms | string is match('[0-9]+([.][0-9]+)?$')
-    fail_msg: "zone_round_trip_ms is '{{ network_round_trip_ms }}'. Use milliseconds without a unit, such as 80."
-    quiet: true
 
 - name: Check round trips and packet sizes
   ansible.builtin.include_tasks: distance.yml

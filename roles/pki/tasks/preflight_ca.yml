@@ -28,27 +28,24 @@
   when: pki_ca_file is file
 
 - name: Assert that the CA can sign
-  ansible.builtin.assert:
-    that: >-
-      __pki_ca_key.public_key_fingerprints.sha256 | default('no key') == __pki_ca.public_key_fingerprints.sha256
-      | default('no certificate')
-    fail_msg: >-
-      {{ 'pki_ca_file (' ~ pki_ca_file ~ ') contains no certificate' if __pki_ca.public_key_fingerprints is undefined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') does not match pki_ca_file'
-      if __pki_ca_key.public_key_fingerprints is defined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be decrypted with pki_ca_passphrase' }}
-      ({{ __pki_ca.msg | default(__pki_ca_key.msg) | default('their public keys differ') }}).
-      Restore the CA's directory from a backup, or fix vault_pki_ca_passphrase.
-    quiet: true
-  when: pki_ca_file is file
+  assert_all:
+    checks:
+      - that: >-
+          __pki_ca_key.public_key_fingerprints.sha256 | default('no key') == __pki_ca.public_key_fingerprints.sha256
+          | default('no certificate')
+        fail_msg: >-
+          {{ 'pki_ca_file (' ~ pki_ca_file ~ ') contains no certificate'
+          if __pki_ca.public_key_fingerprints is undefined
+          else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') does not match pki_ca_file'
+          if __pki_ca_key.public_key_fingerprints is defined
+          else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be decrypted with pki_ca_passphrase' }}
+          ({{ __pki_ca.msg | default(__pki_ca_key.msg) | default('their public keys differ') }}).
+          Restore the CA's directory from a backup, or fix vault_pki_ca_passphrase.
 
-- name: Assert that the CA has not expired
-  ansible.builtin.assert:
-    that: not __pki_ca.expired
-    fail_msg: >-
-      pki_ca_file ({{ pki_ca_file }}) expired on {{ __pki_ca.not_after }} (UTC), so nothing it signs would be trusted.
-      Create a new CA as described under "Lost passphrase or key" in roles/pki/README.md.
-    quiet: true
+      - that: not __pki_ca.expired
+        fail_msg: >-
+          pki_ca_file ({{ pki_ca_file }}) expired on {{ __pki_ca.not_after }} (UTC), so nothing it signs would be
+          trusted. Create a new CA as described under "Lost passphrase or key" in roles/pki/README.md.
   when: pki_ca_file is file
 
 - name: Read which CAs the host trusts

@@ -45,7 +45,7 @@ def test_each_valid_address_is_published_once(tmp_path):
         "wildcard": {"bind": "0.0.0.0", "extra": ["127.0.0.2"]},
         "wrong": {"extra": wrong},
     }
-    Stub(tmp_path / "ss", {"-Hltnp *": ""})
+    Stub(tmp_path / "ss", {"* --listening *": ""})
     tasks = [entry_point("edge", "preflight")]
     tasks += [
         {
