@@ -35,7 +35,7 @@ POLL_SECONDS = 0.02
 #: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin
 #: can too.
 ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
-ACTIONS |= {"host_files", "host_packages"}
+ACTIONS |= {"host_containers", "host_files", "host_image", "host_packages", "host_units"}
 start_otherwise = WorkerProcess.start
 
 

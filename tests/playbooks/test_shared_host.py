@@ -60,8 +60,8 @@ def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)
-    given = {"redis_node_data_directory": str(above / "redis"), "node": {"name": "db_g1"}}
-    done = run(tmp_path, [entry_point("redis_node", "data_directory")], {"a1": {"db_g1": 1}}, **given)
+    given = {"redis_node_data_directory": str(above / "redis")}
+    done = run(tmp_path, [entry_point("redis_node", "directories")], {"a1": {"db_g1": 1}}, **given)
     assert done.returncode == 0, done.stdout
     assert above.stat().st_mode & stat.S_IXOTH
     if not before:

@@ -39,7 +39,7 @@ OWN_ADDRESS = '((__import__("os").environ["ADDRESS"], '
 
 def stub_system_task(task: dict) -> dict:
     """Make a systemd or apt task print its arguments instead of running."""
-    for module in task.keys() & {"ansible.builtin.systemd_service", "host_packages"}:
+    for module in task.keys() & {"ansible.builtin.systemd_service", "host_units", "host_packages"}:
         task["ansible.builtin.debug"] = {"msg": task.pop(module)}
     return task
 

@@ -48,12 +48,12 @@ def copy_role(place: Path, role: str, skip: tuple[str, ...] = (), moved: tuple[s
     """Copy a role for the playbooks in `place`, so that its task files can run on this machine.
 
     The copy has the directories in `moved` below `place`, and sets no owners. Its handlers do nothing, and neither do
-    the task files and the fully qualified modules in `skip`.
+    the task files, the `host_` actions and the fully qualified modules in `skip`.
     """
     copy = shutil.copytree(ROOT / "roles" / role, place / "roles" / role, dirs_exist_ok=True)
     for file in copy.glob("tasks/*.yml"):
         with edited_tasks(file) as found:
-            for task, module in [(each, key) for each in found for key in each if "." in key or key == "host_files"]:
+            for task, module in [(each, key) for each in found for key in each if re.search(r"\.|^host_", key)]:
                 if module in skip:
                     task["ansible.builtin.debug"] = {"msg": task.pop(module)}
                 elif isinstance(task[module], dict):

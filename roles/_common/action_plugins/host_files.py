@@ -68,9 +68,8 @@ class ActionModule(ActionBase):
         return None
 
     def _render(self, template: str, variables: Variables) -> str:
-        lookup = lookup_loader.get("ansible.builtin.template", loader=self._loader, templar=self._templar)
-        # Pass the variables as template_vars. The lookup deep-copies the others, which takes longer than rendering.
-        [text] = lookup.run([template], {"ansible_search_path": self._task.get_search_path()}, template_vars=variables)
+        lookup = lookup_loader.get("rendered", loader=self._loader, templar=self._templar)
+        [text] = lookup.run([template], variables | {"ansible_search_path": self._task.get_search_path()})
         return "" if text is None else str(text)
 
     def _upload(self, text: str) -> str:

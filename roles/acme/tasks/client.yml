@@ -38,7 +38,7 @@
 # Restarting the timer orders a certificate at once. A failed order does not fail the deployment: the domain may not be
 # delegated yet, and the alert AcmeOrderFails reports it.
 - name: Start the timer
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-acme.timer
     state: "{{ 'restarted' if __acme_configuration is changed or __acme_files is changed else 'started' }}"
     enabled: true

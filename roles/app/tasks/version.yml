@@ -11,4 +11,4 @@
   ansible.builtin.set_fact:
     app_host_version: >-
       {{ {'given': __app_given.stdout | app_version,
-      'wanted': lookup('ansible.builtin.template', 'app.yaml.j2') | app_version} }}
+      'wanted': lookup('rendered', 'app.yaml.j2') | app_version} }}

@@ -1,5 +1,5 @@
 - name: Start auditd
-  ansible.builtin.systemd_service:
+  host_units:
     name: auditd
     state: started
     enabled: true

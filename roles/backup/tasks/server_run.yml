@@ -1,12 +1,11 @@
 - name: Start the repository server and its timers
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
+  host_units:
+    name: >-
+      {{ (['restic-rest-server.service'] if __backup_kind == 'rest' else [])
+      + ['holdfast-backup-keep.timer', 'holdfast-restore-drill.timer'] }}
     state: started
     enabled: true
     daemon_reload: "{{ __backup_server_files is changed or __backup_server_configuration is changed }}"
-  loop: >-
-    {{ (['restic-rest-server.service'] if __backup_kind == 'rest' else [])
-    + ['holdfast-backup-keep.timer', 'holdfast-restore-drill.timer'] }}
   when: not (ansible_check_mode and (__backup_server_packages is changed or __backup_server_files is changed))
 
 - name: Restart the repository server now if its configuration changed

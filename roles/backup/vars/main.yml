@@ -45,7 +45,7 @@ __backup_access_kinds:
         aws_access_key_id = {{ backup_access.s3_key_id | default('') }}
         aws_secret_access_key = {{ backup_access.s3_secret_key | default('') }}
   sftp:
-    - {name: ssh_config, content: "{{ lookup('ansible.builtin.template', 'ssh_config.j2') }}"}
+    - {name: ssh_config, content: "{{ lookup('rendered', 'ssh_config.j2') }}"}
     - {name: ssh_key, content: "{{ backup_access.ssh_key | default('') | trim ~ '\n' }}"}
     - name: known_hosts
       content: "{{ backup_access.host_keys | default([]) | map('regex_replace', '^', 'repository ')

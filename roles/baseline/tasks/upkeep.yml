@@ -8,11 +8,10 @@
     validate: env APT_CONFIG=%s apt-config dump
 
 - name: Enable the update timers
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
+  host_units:
+    name: [apt-daily.timer, apt-daily-upgrade.timer]
     state: started
     enabled: true
-  loop: [apt-daily.timer, apt-daily-upgrade.timer]
 
 - name: Write the journal's limits
   host_files:
@@ -31,7 +30,7 @@
   when: baseline_keeps_time | bool and not (ansible_check_mode and __baseline_packages is changed)
 
 - name: Start the time service
-  ansible.builtin.systemd_service:
+  host_units:
     name: chrony
     state: started
     enabled: true

@@ -20,4 +20,4 @@ __baseline_keeps_root: >-
   {{ __baseline_login.user == 'root' or baseline_root_login == 'keep'
   or (baseline_root_login == 'auto' and __baseline_sshd.root_login) }}
 __baseline_locks_root: "{{ not (__baseline_keeps_root or __baseline_login.uses_su or __baseline_sshd.root_locked) }}"
-__baseline_sshd_config: "{{ lookup('ansible.builtin.template', 'sshd.conf.j2') }}"
+__baseline_sshd_config: "{{ lookup('rendered', 'sshd.conf.j2') }}"

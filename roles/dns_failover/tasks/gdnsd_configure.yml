@@ -55,8 +55,8 @@
 - name: Validate and install the configuration and zone
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"
-    config: "{{ lookup('ansible.builtin.template', 'config.j2') }}"
-    zone: "{{ lookup('ansible.builtin.template', 'zone.j2') }}"
+    config: "{{ lookup('rendered', 'config.j2') }}"
+    zone: "{{ lookup('rendered', 'zone.j2') }}"
     region: "{{ dns_failover_initial_region }}"
     epoch: "{{ dns_failover_initial_epoch | int }}"
     moves: false

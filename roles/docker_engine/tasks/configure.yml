@@ -5,7 +5,7 @@
   ansible.builtin.import_tasks: registry_access.yml
 
 - name: Start the engine
-  ansible.builtin.service:
+  host_units:
     name: docker
     state: started
     enabled: true

@@ -6,7 +6,7 @@ __docker_engine_networks: >-
   {{ docker_engine_address_pools | docker_network_settings(docker_engine_bip, docker_engine_mtu | int) }}
 __docker_engine_configured: "{{ __docker_engine_found.stdout | default('{}', true) | from_json }}"
 __docker_engine_wanted: >-
-  {{ __docker_engine_configured | combine(lookup('ansible.builtin.template', 'daemon.json.j2') | from_json)
+  {{ __docker_engine_configured | combine(lookup('rendered', 'daemon.json.j2') | from_json)
   | combine(__docker_engine_networks) }}
 __docker_engine_replaced: >-
   {{ __docker_engine_configured | dict2items | rejectattr('key', 'in', ['live-restore']) | list

@@ -5,24 +5,12 @@
   changed_when: "'The edge is replaced' in __edge_replaced.stdout"
   when: not ansible_check_mode
 
-- name: Check whether the containers are up to date
-  compose_status:
-    project_src: /opt/holdfast
-    services: [edge]
-  register: __edge_containers_status
-
 - name: Start the edge and wait until it is healthy
-  community.docker.docker_compose_v2:
-    project_src: /opt/holdfast
-    check_files_existing: false
+  host_containers:
     services: [edge]
-    pull: never
-    remove_orphans: false
     wait: true
     wait_timeout: 60
-  when:
-    - not __edge_containers_status.current
-    - not ansible_check_mode or edge_image != ''
+  when: not ansible_check_mode or edge_image != ''
 
 - name: Reload the edge now if its configuration changed
   ansible.builtin.meta: flush_handlers

@@ -36,21 +36,9 @@
   when: not ansible_check_mode or exporters_image != ''
   notify: Reload the containers exporter
 
-- name: Check whether the containers are up to date
-  compose_status:
-    project_src: /opt/holdfast
-    services: [metrics, node_metrics]
-  register: __exporters_containers_status
-
 - name: Start the exporter containers and wait until they are healthy
-  community.docker.docker_compose_v2:
-    project_src: /opt/holdfast
-    check_files_existing: false
+  host_containers:
     services: [metrics, node_metrics]
-    pull: never
-    remove_orphans: false
     wait: true
     wait_timeout: 60
-  when:
-    - not __exporters_containers_status.current
-    - not ansible_check_mode or exporters_image != ''
+  when: not ansible_check_mode or exporters_image != ''

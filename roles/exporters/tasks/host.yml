@@ -47,7 +47,7 @@
   notify: Restart the host exporter
 
 - name: Start the node exporter
-  ansible.builtin.systemd_service:
+  host_units:
     name: prometheus-node-exporter
     state: "{{ 'restarted' if __exporters_found.stdout_lines | length > 1 else 'started' }}"
     enabled: true

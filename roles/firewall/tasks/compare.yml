@@ -5,5 +5,5 @@
 - name: Check whom the new rules would lock out
   review_change:
     risks: >-
-      {{ __firewall_used.usage | firewall_risks(lookup('ansible.builtin.template', 'rules.nft.j2'),
+      {{ __firewall_used.usage | firewall_risks(lookup('rendered', 'rules.nft.j2'),
       firewall_service_ports) }}

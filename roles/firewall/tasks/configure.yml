@@ -1,3 +1,7 @@
+- name: Render the rules
+  ansible.builtin.set_fact:
+    __firewall_rules: "{{ lookup('rendered', 'rules.nft.j2') }}"
+
 - name: Validate and write the rules, and install their unit
   host_files:
     owner: root
@@ -6,7 +10,7 @@
       - directory: /etc/holdfast/firewall
         mode: "0700"
       - dest: /etc/holdfast/firewall/candidate.nft
-        content: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | replace('@hash@', __firewall_hash) }}"
+        content: "{{ __firewall_rules | replace('@hash@', __firewall_hash) }}"
         mode: "0600"
         validate: nft --check --file %s
         when: not (ansible_check_mode and __firewall_packages is changed)
@@ -16,7 +20,7 @@
   register: __firewall_files
 
 - name: Enable the firewall at boot
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-firewall.service
     enabled: true
     daemon_reload: "{{ __firewall_files is changed }}"

@@ -5,7 +5,7 @@
 
 # Debian's own unit begins with `flush ruleset`, which would delete Docker's rules.
 - name: Mask nftables.service, which would flush Docker's rules
-  ansible.builtin.systemd_service:
+  host_units:
     name: nftables.service
     enabled: false
     masked: true

@@ -1,5 +1,5 @@
 # Stored as the table's comment, to detect whether the loaded rules are current.
-__firewall_hash: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | hash('sha256') }}"
+__firewall_hash: "{{ __firewall_rules | hash('sha256') }}"
 __firewall_given_openings: "{{ firewall_openings + firewall_extra_openings }}"
 __firewall_wrong_networks: >-
   {{ __firewall_given_openings | map(attribute='from') | flatten | invalid_networks(firewall_admin_networks) }}

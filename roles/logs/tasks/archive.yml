@@ -24,7 +24,7 @@
   register: __logs_archive_files
 
 - name: Start the archive timer
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-logs-archive.timer
     state: started
     enabled: true

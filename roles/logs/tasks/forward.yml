@@ -34,7 +34,7 @@
 # Also restart if __logs_files changed: the forwarder runs the same script as the sender, and program.yml may have
 # updated it already.
 - name: Start the forwarder, or restart it after a change
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-logs-forward
     state: >-
       {{ 'restarted' if __logs_forward_files is changed or __logs_files | default({}) is changed else 'started' }}

@@ -28,7 +28,7 @@
   register: __logs_files
 
 - name: Start the service, or restart it after a change
-  ansible.builtin.systemd_service:
+  host_units:
     name: "holdfast-logs-{{ __logs_program }}"
     state: "{{ 'restarted' if __logs_files is changed else 'started' }}"
     enabled: true

@@ -1,9 +1,8 @@
 - name: Start Prometheus, Alertmanager and the blackbox exporter
-  ansible.builtin.systemd_service:
-    name: "{{ item }}"
+  host_units:
+    name: "{{ __monitoring_daemons | map(attribute='unit') | list }}"
     state: started
     enabled: true
-  loop: "{{ __monitoring_daemons | map(attribute='unit') | list }}"
   when: not (ansible_check_mode and __monitoring_packages | default({}) is changed)
 
 # One monitor at a time, so that the other one keeps alerting.

@@ -36,7 +36,7 @@ __monitoring_all_receivers: >-
      + monitoring_receivers }}
 # File name -> text of the message templates: ours, then the user's.
 __monitoring_templates: >-
-  {{ {'holdfast.tmpl': lookup('ansible.builtin.template', 'holdfast.tmpl.j2')}
+  {{ {'holdfast.tmpl': lookup('rendered', 'holdfast.tmpl.j2')}
   | combine(__monitoring_checked.templates) }}
 # The daemons, in start order. A change to a `startup` file needs a restart; other files need only a reload.
 __monitoring_daemons:

@@ -24,7 +24,7 @@
 
 # On a host that is not a distributor, __pki_supplied is changed only if the host used to be one.
 - name: Start or stop the distributor
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-certificates-serve.service
     state: >-
       {{ 'stopped' if not __pki_distributes else 'restarted' if __pki_units is changed or __pki_programs is changed
@@ -34,7 +34,7 @@
   when: not ansible_check_mode and (__pki_distributes or __pki_supplied is changed)
 
 - name: Start the renewal timer
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-certificates-renew.timer
     state: "{{ 'restarted' if __pki_units is changed else 'started' }}"
     enabled: true

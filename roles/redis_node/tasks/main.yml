@@ -5,12 +5,8 @@
 - name: Install the image
   ansible.builtin.import_tasks: install.yml
 
-- name: Prepare the data directories
-  ansible.builtin.include_tasks: data_directory.yml
-  loop: "{{ redis_node_nodes }}"
-  loop_control:
-    loop_var: node
-    label: "{{ node.name }}"
+- name: Prepare the nodes' directories
+  ansible.builtin.import_tasks: directories.yml
 
 - name: Detect the replication roles
   ansible.builtin.import_tasks: observe.yml

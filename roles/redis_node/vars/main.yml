@@ -9,7 +9,7 @@ __redis_node_backlog_bytes: >-
 # Changes with any setting that Redis reads only at startup, so that Compose recreates the container. Passwords,
 # certificates and maxmemory are applied at runtime.
 __redis_node_hash: >-
-  {{ lookup('ansible.builtin.template', 'redis.conf.j2') | regex_replace('(?m)^maxmemory [0-9]+$', '')
+  {{ lookup('rendered', 'redis.conf.j2') | regex_replace('(?m)^maxmemory [0-9]+$', '')
   | hash('sha256') }}
 
 # Redis's maxmemory, and the container's memory limit.

@@ -1,5 +1,5 @@
 - name: Start the registry service
-  ansible.builtin.service:
+  host_units:
     name: docker-registry
     state: started
     enabled: true

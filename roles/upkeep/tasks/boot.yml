@@ -20,7 +20,7 @@
   register: __upkeep_boot_files
 
 - name: Enable the boot and shutdown units
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-drain.service
     state: started
     enabled: true

@@ -26,7 +26,7 @@
   register: __upkeep_files
 
 - name: Start the update check's timer
-  ansible.builtin.systemd_service:
+  host_units:
     name: holdfast-updates.timer
     state: started
     enabled: true

@@ -28,8 +28,8 @@
         group: root
         mode: "0400"
       loop:
-        - {name: redis.conf, content: "{{ lookup('ansible.builtin.template', 'redis.conf.j2') }}"}
-        - {name: users.acl, content: "{{ lookup('ansible.builtin.template', 'users.acl.j2') }}"}
+        - {name: redis.conf, content: "{{ lookup('rendered', 'redis.conf.j2') }}"}
+        - {name: users.acl, content: "{{ lookup('rendered', 'users.acl.j2') }}"}
         - {name: secrets/operator_password, content: "{{ witness_operator_password }}"}
       diff: false
       no_log: true
@@ -42,22 +42,12 @@
         group: root
         mode: "0644"
 
-    - name: Check whether the container is up to date
-      compose_status:
-        project_src: /opt/holdfast
-        services: [witness]
-      register: __witness_status
-
     - name: Start the witness and wait until it is healthy
-      community.docker.docker_compose_v2:
-        project_src: /opt/holdfast
-        check_files_existing: false
+      host_containers:
         services: [witness]
         pull: missing
-        remove_orphans: false
         wait: true
         wait_timeout: 60
-      when: not __witness_status.current
 
     - name: Load a new certificate or CA
       ansible.builtin.command:

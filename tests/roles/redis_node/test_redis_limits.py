@@ -80,7 +80,7 @@ def test_new_limits_are_applied_to_a_running_node_idempotently(tmp_path):
             changed = int(re.search(r"changed=(\d+)", done.stdout)[1])
             if current_limits.startswith("5"):
                 limit = 2_000_000_000 + MIB
-                assert output == f"update --cpus 1.5 --memory {limit} --memory-swap {limit * 2} db_g1" and changed == 2
+                assert output == f"update --cpus 1.5 --memory {limit} --memory-swap {limit * 2} db_g1" and changed == 1
             else:
                 assert output == "" and changed == 0, "a second run must change nothing"
         assert client.info("server")["run_id"] == run_id, "the node must not restart"

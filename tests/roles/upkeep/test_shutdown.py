@@ -46,9 +46,7 @@ def test_the_audit_log_and_the_repair_follow_dockers_data_root(tmp_path):
         Stub(tmp_path / "bin" / checker, {"*": ""})
     (tmp_path / "etc/logrotate.d").mkdir(parents=True)
     for role in ("logs", "upkeep"):
-        copy_role(
-            tmp_path, role, skip=("ansible.builtin.systemd_service",), moved=("/etc/", "/usr/local/", "/var/log/")
-        )
+        copy_role(tmp_path, role, skip=("host_units",), moved=("/etc/", "/usr/local/", "/var/log/"))
     play = {"tasks": [entry_point("logs", "configure"), entry_point("upkeep", "boot")]}
     succeeded(run_play(tmp_path, play, PATH=f"{tmp_path}/bin:{os.environ['PATH']}"))
     assert 'file="/data/docker/containers/' in (tmp_path / "etc/holdfast/logs/rsyslog.conf").read_text()

@@ -30,7 +30,7 @@ def docker(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("role", ["edge", "app"])
 def test_installing_an_image_tags_the_recorded_running_and_new_ones(tmp_path, docker, role):
-    copy_role(tmp_path, role, skip=("compatible", "community.docker.docker_image_pull"))
+    copy_role(tmp_path, role, skip=("compatible", "host_image"))
     given = {
         "versions_known": [{"images": {role: image(role, digit)}} for digit in "10"],
         "versions_images": {role: image(role, "3")},
