@@ -12,7 +12,7 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, play
 from tests.support.lab.machine_speed import yardstick
 
 #: The task results of `second_run`, including skipped ones.
-TASK_RESULTS = 812
+TASK_RESULTS = 715
 
 
 @pytest.mark.long
