@@ -9,7 +9,7 @@
     - name: Lock every host that answers
       when:
         - evidence_locked_hosts | default([]) | length == 0 and not ansible_check_mode
-        - lookup('ansible.builtin.env', 'HOLDFAST_PLAYBOOK_RUN') != ''
+        - lookup('ansible.builtin.env', 'HOLDFAST_RUN') == ''
       block:
         - name: Find the hosts that answer
           ansible.builtin.include_role:

@@ -54,7 +54,7 @@
         tasks_from: share
       when: inventory_hostname in monitors_there
 
-- name: Monitor pending updates
+- name: Monitor pending updates and changes made by hand
   hosts: zones:operations
   gather_facts: false
   become: true
@@ -67,6 +67,13 @@
         apply:
           tags: [exporters, upkeep]
       when: exporters_monitors | length > 0
+
+    # Also without monitors, for `holdfast health`.
+    - name: Install the inspection
+      ansible.builtin.import_role:
+        name: inspection
+        tasks_from: install
+        rolespec_validate: false
 
 - name: Export files for an external Prometheus and Grafana
   hosts: zones:operations

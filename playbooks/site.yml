@@ -21,5 +21,17 @@
 - name: Configure monitoring
   ansible.builtin.import_playbook: monitoring.yml
 
+- name: Check the result
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  tasks:
+    - name: Check that every host is repaired, and that every zone serves
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: serving
+        rolespec_validate: false
+      when: not ansible_check_mode
+
 - name: Unlock the deployment
   ansible.builtin.import_playbook: _unlock.yml

@@ -131,10 +131,7 @@
     safeguards_step: nodes
   pre_tasks:
     - name: Begin the step
-      ansible.builtin.import_role:
-        name: safeguards
-        tasks_from: begin
-        rolespec_validate: false
+      ansible.builtin.import_tasks: tasks/begin_step.yml
       when: not ansible_check_mode
       tags: [redis_node]
   roles:
@@ -192,10 +189,7 @@
     safeguards_step: service
   pre_tasks:
     - name: Begin the step
-      ansible.builtin.import_role:
-        name: safeguards
-        tasks_from: begin
-        rolespec_validate: false
+      ansible.builtin.import_tasks: tasks/begin_step.yml
       when: not ansible_check_mode
       tags: [app, edge]
   roles:

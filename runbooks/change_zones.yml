@@ -17,6 +17,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       gone:
         type: list
@@ -195,9 +197,25 @@
         name: evidence
         tasks_from: renew
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: not ansible_check_mode
+
     - name: Reconfigure the app instances
       ansible.builtin.import_role:
         name: app
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
+      when: not ansible_check_mode
 
 - name: "5 Switch: DNS"
   ansible.builtin.import_playbook: ../playbooks/names.yml

@@ -15,6 +15,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       to:
         type: version
@@ -53,6 +55,11 @@
         tasks_from: credentials
       vars:
         drill_route_required: edges
+
+    - name: Check that the inventory matches the deployed regions
+      ansible.builtin.import_role:
+        name: region
+        tasks_from: recorded
 
     - name: Detect the active region
       ansible.builtin.import_role:
@@ -163,6 +170,14 @@
           - {role: app, tasks_from: main, serial: 1, vars: "{{ zone_before }}"}
       when: gets_app or gets_edge
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: gets_app or gets_edge
+
     - name: Deploy one canary instance per mode
       ansible.builtin.include_role:
         name: app
@@ -205,6 +220,14 @@
         name: drill
         tasks_from: judge
       when: (gets_app or gets_edge) and is_asked
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
+      when: gets_app or gets_edge
 
 - name: "6 Verify: test as a client"
   hosts: zones

@@ -17,6 +17,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      emergency: true
     runbook_arguments:
       to:
         type: region

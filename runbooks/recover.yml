@@ -16,6 +16,9 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      emergency: true
+      applies_inventory: true
     runbook_arguments:
       to:
         type: timestamp

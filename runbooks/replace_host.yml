@@ -20,6 +20,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       host:
         type: host
@@ -45,6 +47,8 @@
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
+  vars: &new_software
+    accept_changes: software  # what the new machine's image runs must not hold up the replacement
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role:
@@ -110,6 +114,7 @@
 
 - name: "2 Preflight: check the inventory"
   ansible.builtin.import_playbook: ../playbooks/preflight.yml
+  vars: *new_software
 
 - name: "3 Confirm: review the plan"
   hosts: &host "{{ host | default('none_given', true) }}"

@@ -18,6 +18,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      emergency: true
     runbook_arguments:
       mode:
         type: keyword

@@ -16,6 +16,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      emergency: true
     runbook_arguments:
       host:
         type: host

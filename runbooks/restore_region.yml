@@ -19,6 +19,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      emergency: true
     runbook_arguments:
       to:
         type: timestamp

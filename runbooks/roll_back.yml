@@ -8,14 +8,16 @@
 # Rollback: deploy.yml (with to=<the version you left>)
 # Command: holdfast-deploy run roll_back -i INVENTORY -e to=previous -e 'reason="writes fail since the new release"'
 #
-# Redis nodes and secrets are unchanged. If settings were rolled back, update the inventory to match: until then,
-# playbooks refuse to run with the rolled-back settings. On data format 2, versions that predate it are refused. With
-# app_tfstate, so are those without the state backend.
+# Redis nodes and secrets are unchanged, and no pending edit of the inventory is applied. If settings were rolled back,
+# update the inventory to match: until then, playbooks refuse to run with the rolled-back settings. On data format 2,
+# versions that predate it are refused. While the state backend is on, so are those without it.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      needs_current_checkout: true
     runbook_arguments:
       to:
         type: version
@@ -62,15 +64,21 @@
         name: versions
         tasks_from: look
 
+    - name: Read the deployed nodes, regions and witness
+      ansible.builtin.import_role:
+        name: app
+        tasks_from: layout
+
     - name: Select the target version
       ansible.builtin.import_role:
         name: versions
         tasks_from: choose
 
-    - name: Apply its images and settings to the roles
+    - name: Give the roles its images and settings, and keep the rest as it is deployed
       ansible.builtin.set_fact:
         "{{ item.key }}": "{{ item.value }}"
-      loop: "{{ versions_requested | versions_values(inventory_hostname) | dict2items }}"
+      loop: >-
+        {{ app_layout.variables | combine(versions_requested | versions_values(inventory_hostname)) | dict2items }}
 
     - name: Show what would change
       ansible.builtin.import_role:
@@ -107,7 +115,7 @@
       ansible.builtin.include_role:
         name: app
         tasks_from: leases
-      when: witness_wanted | bool and versions_rollout_needed and not ansible_check_mode
+      when: app_witness != '' and versions_rollout_needed and not ansible_check_mode
 
 - name: "5 Switch: record the rollback"
   hosts: zones
@@ -154,7 +162,6 @@
   serial: "{{ rollout_hosts_at_once | default(batches | map('length') | list or 1) }}"
   any_errors_fatal: true
   vars:
-    preflight_passed: true
     batches: >-
       {{ groups.zones | rollback_batches(groups.zones | map('extract', hostvars, 'region'))
       if hostvars is defined and ansible_limit is undefined else [] }}
@@ -162,11 +169,13 @@
     - name: Replace the app instances
       ansible.builtin.include_role:
         name: app
+        tasks_from: change_version
       when: "'app' in versions_outdated_images and not ansible_check_mode"
 
     - name: Replace the edge
       ansible.builtin.include_role:
         name: edge
+        tasks_from: change_image
       when: "'edge' in versions_outdated_images and not ansible_check_mode"
 
     - name: Wait for all instances to be ready

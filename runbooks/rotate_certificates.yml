@@ -14,6 +14,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       renew:
         type: keyword
@@ -75,6 +77,16 @@
         tasks_from: served
       when: step == 'drop'
 
+- name: "2 Preflight: check the regions"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Check that the inventory matches the deployed regions
+      ansible.builtin.import_role:
+        name: region
+        tasks_from: recorded
+
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
@@ -110,6 +122,14 @@
         tasks_from: deployed
       when: step == 'accept'
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: step == 'accept' and not ansible_check_mode
+
     - name: Distribute both CA certificates
       ansible.builtin.include_role:
         name: pki
@@ -127,6 +147,14 @@
         name: backup
         tasks_from: log_repository
       when: step == 'accept' and not ansible_check_mode and logs_archive_wanted | bool
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
+      when: step == 'accept' and not ansible_check_mode
 
 - name: "5 Switch: issue new certificates"
   hosts: zones:operations
@@ -146,6 +174,14 @@
         tasks_from: deployed
       when: step == 'use'
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: step in ['leaves', 'use'] and not ansible_check_mode
+
     - name: Issue new keys and certificates
       ansible.builtin.include_role:
         name: pki
@@ -156,6 +192,14 @@
       ansible.builtin.include_role:
         name: pki
         tasks_from: reload
+      when: step in ['leaves', 'use'] and not ansible_check_mode
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
 - name: "5 Switch: replace the future certificates"
@@ -202,6 +246,14 @@
         tasks_from: deployed
       when: step == 'drop'
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: step == 'drop' and not ansible_check_mode
+
     - name: Distribute the new CA certificate
       ansible.builtin.include_role:
         name: pki
@@ -219,6 +271,14 @@
         name: backup
         tasks_from: log_repository
       when: step == 'drop' and not ansible_check_mode and logs_archive_wanted | bool
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
+      when: step == 'drop' and not ansible_check_mode
 
 - name: "8 Close: release the lock"
   hosts: zones:operations

@@ -12,6 +12,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       stage:
         type: keyword
@@ -72,6 +74,16 @@
         upkeep_outages: [["{{ witness_host }}/witness"]]
       when: witness_wanted | bool and 'redis' in rotation_selected_kinds
 
+- name: "2 Preflight: check the regions"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Check that the inventory matches the deployed regions
+      ansible.builtin.import_role:
+        name: region
+        tasks_from: recorded
+
 - name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
@@ -112,11 +124,27 @@
       loop: "{{ rotation_store_result.given | dict2items }}"
       no_log: true
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: rotation_step in rotation_steps_to_run and not ansible_check_mode
+
     - name: Deploy them to the host
       ansible.builtin.include_role:
         name: rotation
         tasks_from: roll_out
       when: rotation_step in rotation_steps_to_run
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
+      when: rotation_step in rotation_steps_to_run and not ansible_check_mode
 
 - name: "5 Switch: use the new secrets"
   hosts: zones:operations

@@ -16,6 +16,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      applies_inventory: true
     runbook_arguments:
       confirm:
         metavar: switch
@@ -125,6 +127,14 @@
         name: evidence
         tasks_from: renew
 
+    - name: Note which checks pass
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: begin
+      vars:
+        safeguards_step: service
+      when: not ansible_check_mode
+
     - name: Restart the zone's instances and replicators
       ansible.builtin.include_role:
         name: app
@@ -134,6 +144,14 @@
       ansible.builtin.include_role:
         name: app
         tasks_from: ready
+      when: not ansible_check_mode
+
+    - name: Check the zone before the next one changes
+      ansible.builtin.include_role:
+        name: safeguards
+        tasks_from: end
+      vars:
+        safeguards_step: service
       when: not ansible_check_mode
 
 - name: "6 Verify: check every zone"

@@ -15,6 +15,8 @@
   any_errors_fatal: true
   tags: always
   vars:
+    runbook_properties:
+      needs_current_checkout: true
     runbook_arguments:
       reboot:
         type: boolean
@@ -139,17 +141,10 @@
         - name: Return the host to service
           when: inventory_hostname in groups.zones
           block:
-            - name: Start its nodes
+            - name: Start its containers as they were deployed
               ansible.builtin.include_role:
-                name: redis_node
-
-            - name: Start its app instances
-              ansible.builtin.include_role:
-                name: app
-
-            - name: Start its edge
-              ansible.builtin.include_role:
-                name: edge
+                name: upkeep
+                tasks_from: start
 
             - name: Check that the host is healthy
               ansible.builtin.include_role:

@@ -369,3 +369,8 @@ upkeep_domain: >-
 upkeep_addresses: >-
   {{ lookup('topology', 'address_by_host', source=host if host | default('') in groups.all else inventory_hostname) }}
 upkeep_only_here: "{{ lookup('derived', 'upkeep_only_here') }}"
+
+inspection_expected:
+  units: "{{ lookup('derived', 'inspected_units') }}"
+  compose_files: "{{ docker_engine_compose_files }}"
+safeguards_zone_hosts: "{{ groups.zones }}"

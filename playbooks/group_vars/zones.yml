@@ -74,6 +74,8 @@ edge_proxy_networks: "{{ load_balancer_networks }}"
 edge_direct_addresses: "{{ host_addresses if edge_proxy_networks else [] }}"
 
 safeguards_zone:
+  name: "{{ zone | string }}"
+  domain: "{{ public_domain }}"
   nodes: "{{ redis_node_nodes }}"
   edge_address: "{{ address }}"
   edge_ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"]

@@ -5,17 +5,8 @@
     tasks_from: renew_deployment
     rolespec_validate: false
 
-- name: Find the zones that answer
-  ansible.builtin.import_role:
-    name: network
-    tasks_from: ssh
-    rolespec_validate: false
-  vars:
-    network_ssh_hosts: "{{ groups.zones | difference([inventory_hostname]) }}"
-
-- name: Note those zones
-  ansible.builtin.set_fact:
-    answering_zones: "{{ network_ssh_probe.answering }}"
+- name: Find the other zones
+  ansible.builtin.import_tasks: find_zones.yml
 
 - name: Test connections under the old rules
   ansible.builtin.import_tasks: connect_from_zones.yml

@@ -1,6 +1,6 @@
 """Every patch to ansible-core and Mitogen, and the one version check that guards them. See docs/dependencies.md.
 
-On an untested release the optional patches stay off, so playbooks still run, and runbooks refuse to start. Releases are
+On an untested release the optional patches stay off, and runbooks and deployments refuse to start. Releases are
 compared by minor series: a security update must not block a failover. This module imports no Ansible internals, so it
 loads on any release.
 """
@@ -40,9 +40,9 @@ def require_tested() -> None:
         return
     known = ", ".join(f"{major}.{minor}" for major, minor in sorted(TESTED["ansible-core"]))
     print(
-        f"Runbooks are not tested with ansible-core {release.__version__} (tested: {known}), "
-        "so a failed phase might not stop the run. Nothing was changed.\n"
-        f"Install the pinned version, then run the runbook again with holdfast-deploy run:\n  {_install_command()}",
+        f"Holdfast is not tested with ansible-core {release.__version__} (tested: {known}), "
+        "so its locks might not hold, and a failed phase might not stop a run. Nothing was changed.\n"
+        f"Install the pinned version, then start the run again with holdfast-deploy:\n  {_install_command()}",
         file=sys.stderr,
     )
     raise SystemExit(2)

@@ -21,17 +21,23 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+from ansible import context
 from ansible.plugins.callback import CallbackBase
 
 runpy.run_path(f"{Path(__file__).resolve().parents[2]}/lib/bootstrap.py")
 
-from ansible_patches import is_tested, passwords
+from ansible_patches import is_tested, passwords, require_tested
 from ansible_patches.runbook_data import custom_stats
 from holdfast_ops.runbook import cleanup, holders, locks
 from holdfast_ops.runbook.child import Launcher
 from holdfast_ops.runbook.signals import Signals
 
 VARIABLE = "HOLDFAST_PLAYBOOK_RUN"
+
+
+def takes_lock(playbook: Any) -> bool:
+    sources = (Path(play.get_path().rpartition(":")[0]) for play in playbook.get_plays())
+    return not context.CLIARGS.get("check") and any(source.match("playbooks/_lock.yml") for source in sources)
 
 
 class CallbackModule(CallbackBase):
@@ -46,6 +52,8 @@ class CallbackModule(CallbackBase):
             return
         os.environ.pop(VARIABLE, None)
         path = Path(playbook._file_name).resolve()
+        if takes_lock(playbook):
+            require_tested()
         if path.parent.name == "runbooks" or not is_tested():
             return
         name, launcher = str(uuid.uuid4()), Launcher(playbook._loader, passwords={})

@@ -6,8 +6,6 @@ from typing import Literal, NamedTuple, TypedDict, get_args
 
 #: The values of accept_changes.
 Kind = Literal["clients", "ports", "software", "memory", "names", "failover", "health"]
-#: Preflight only warns in these runbooks, because it must not block a recovery.
-RECOVERIES = ("recover", "replace_host")
 
 
 class Risk(TypedDict):
@@ -28,8 +26,9 @@ def accepted_kinds(given: object) -> set[str]:
     return words
 
 
-def review(risks: Sequence[Risk], accepted: set[str], runbook: str) -> Review:
-    refused = [] if runbook in RECOVERIES else [risk for risk in risks if risk["kind"] not in (None, *accepted)]
+def review(risks: Sequence[Risk], accepted: set[str], emergency: bool) -> Review:
+    """In an emergency, every risk is only a warning."""
+    refused = [] if emergency else [risk for risk in risks if risk["kind"] not in (None, *accepted)]
     kinds = ",".join(sorted(accepted.union(str(risk["kind"]) for risk in refused)))
     sentences = [*(risk["message"] for risk in refused), f"If that is intended, add -e accept_changes={kinds}"]
     return Review(" ".join(sentences) if refused else "", [risk["message"] for risk in risks if risk not in refused])

@@ -15,11 +15,20 @@ class Zone(TypedDict):
     has_witness: bool
 
 
+class Wanted(Zone):
+    domain: str
+
+
 class Deployed(Zone):
     exists: bool
     switches: list[str]  # each node's setting of automatic failover
     epoch: int  # the highest region epoch of the host's nodes, or 0
     rsyslog_files: list[str]  # on a new host
+
+
+def _lost_names(deployed: Deployed, wanted: Zone) -> list[str]:
+    kept = {name.lower() for name in wanted["certificate_names"]}
+    return [name.removeprefix("DNS:") for name in deployed["certificate_names"] if name.lower() not in kept]
 
 
 def _for_clients(deployed: Deployed, wanted: Zone) -> Iterator[Risk]:
@@ -30,8 +39,7 @@ def _for_clients(deployed: Deployed, wanted: Zone) -> Iterator[Risk]:
             f"outage. Set edge_cp_port: {cp} and edge_ap_port: {ap}, and offer other ports through a load balancer."
         )
         yield Risk(kind="ports", message=message)
-    kept = {name.lower() for name in wanted["certificate_names"]}
-    if lost := [name.removeprefix("DNS:") for name in deployed["certificate_names"] if name.lower() not in kept]:
+    if lost := _lost_names(deployed, wanted):
         message = (
             f"The edge's certificate would lose {listed(lost)}, so TLS would fail for clients that use those names. "
             "Check public_domain and load_balancer_names."
@@ -66,4 +74,17 @@ def risks(deployed: Deployed, wanted: Zone | None, all_hosts: Sequence[Deployed]
     return found
 
 
-FILTERS = {"service_risks": risks}
+def deployed_values(deployed: Deployed, wanted: Wanted) -> dict[str, object]:
+    """The deployed ports and domain, by variable, where the inventory has others."""
+    if not wanted:  # the host is no longer a zone
+        return {}
+    ports = zip(("edge_cp_port", "edge_ap_port"), deployed["edge_ports"], wanted["edge_ports"], strict=True)
+    values: dict[str, object] = {name: port for name, port, edited in ports if port != edited}
+    lost = _lost_names(deployed, wanted)
+    domains = [name[3:] for name in lost if name.startswith("cp.") and f"ap.{name[3:]}" in lost]
+    if len(domains) == 1 and wanted["domain"] and f"DNS:cp.{wanted['domain']}" not in deployed["certificate_names"]:
+        values["public_domain"] = domains[0]
+    return values
+
+
+FILTERS = {"service_risks": risks, "deployed_values": deployed_values}

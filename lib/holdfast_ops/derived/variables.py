@@ -50,6 +50,8 @@ class Variables(TypedDict, total=False):
     app_replicas: Number
     backup_server_wanted: Switch
     backup_wanted: Switch
+    baseline_keeps_time: Switch
+    dns_failover_provider: str
     exporters_monitors: Sequence[Peer]
     load_balancer_names: list[str]
     load_balancer_networks: Sequence[str]

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from fnmatch import fnmatchcase
 from typing import Any
 
 from jinja2.filters import do_int
@@ -10,20 +11,22 @@ OCTET = r"(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
 IPV4_NETWORK = re.compile(rf"({OCTET}\.){{3}}{OCTET}(/(3[0-2]|[12]?[0-9]))?$")
 #: A loose pattern. nft does the strict validation.
 IPV6_NETWORK = re.compile(r"[0-9a-fA-F]*:[0-9a-fA-F:]+(/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?$")
+NEEDED_SYSCTL = (
+    "net.ipv4.ip_forward",
+    "net.ipv4.conf.all.forwarding",
+    "net.ipv4.conf.default.forwarding",
+    *(f"user.max_{kind}_namespaces" for kind in ("ipc", "mnt", "net", "pid", "uts")),
+)
 
 
-def sysctl_drift(wanted: Mapping[str, object], lines: Sequence[str]) -> list[str]:
-    """The settings that are missing from sysctl's output, or have another value.
-
-    A `*` in a name matches one component.
-    """
-    drifted = []
-    for name, value in wanted.items():
-        pattern = re.compile(re.escape(name).replace(r"\*", "[^.]+") + " = (.*)")
-        current = {tuple(match[1].split()) for match in map(pattern.match, lines) if match}
-        if current != {tuple(str(value).split())}:
-            drifted.append(name)
-    return drifted
+def fatal_sysctl(settings: Mapping[str, object]) -> list[str]:
+    """The names that turn off something that containers need."""
+    off = (name for name, value in settings.items() if str(value).strip().lower() in ("0", "false"))
+    return [
+        name
+        for name in off
+        if any(fnmatchcase(needed, name.removeprefix("-").replace("/", ".")) for needed in NEEDED_SYSCTL)
+    ]
 
 
 def invalid_openings(openings: Sequence[Mapping[str, Any]]) -> list[str]:
@@ -60,7 +63,7 @@ def docker_network_settings(pools: Sequence[Mapping[str, object]], bip: str, mtu
 
 
 FILTERS = {
-    "sysctl_drift": sysctl_drift,
+    "fatal_sysctl": fatal_sysctl,
     "invalid_openings": invalid_openings,
     "invalid_networks": invalid_networks,
     "docker_network_settings": docker_network_settings,

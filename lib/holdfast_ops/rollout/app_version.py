@@ -1,7 +1,6 @@
-"""The filter `app_version`: recovers the role's variables from its Compose file, including files of earlier
-releases.
-"""
+"""Recovers role app's variables from its Compose file, including files of earlier releases."""
 
+import re
 from collections.abc import Mapping
 from typing import Any, TypedDict
 
@@ -53,4 +52,39 @@ def app_version(compose_file: str) -> AppVersion:
     }
 
 
-FILTERS = {"app_version": app_version}
+class Layout(TypedDict):
+    variables: dict[str, Any]
+    secrets_hash: str
+
+
+def _nodes(listed: str) -> list[dict[str, object]]:
+    """Parse NAME=ADDRESS:PORT,..."""
+    found = re.findall(r"([^=,]+)=([^,]+):(\d+)", listed)
+    return [{"name": name, "host": address, "address": address, "port": int(port)} for name, address, port in found]
+
+
+def app_layout(compose_file: str) -> Layout:
+    """Everything in the file that belongs to no version, and that a rollback therefore keeps."""
+    compose = yaml.load(compose_file, yaml.BaseLoader) or {}  # noqa: S506 - builds only strings
+    if not compose.get("services"):
+        return {"variables": {}, "secrets_hash": ""}
+    settings, services = compose["x-settings"], compose["services"]
+    replicators = (service for name, service in services.items() if name.startswith("app_replicate"))
+    variables = {
+        "app_region": settings["REGION"],
+        "app_zone": settings["ZONE"],
+        "app_nodes": _nodes(settings["NODES"]),
+        "app_peer_nodes": _nodes(settings.get("PEER_NODES", "")),
+        "app_peer_region": settings.get("PEER_REGION", ""),
+        "app_changing_nodes": re.findall(r"[^,]+", settings.get("CHANGING_NODES", "")),
+        "app_local_nodes": [service["environment"]["LOCAL_NODE"] for service in replicators],
+        "app_witness": settings.get("WITNESS", ""),
+        "app_tfstate": "TFSTATE" in settings,
+    }
+    if agent := services.get("failover"):
+        variables["app_failover_detection_seconds"] = int(agent["environment"]["FAILOVER_DETECTION_SEC"])
+        variables["app_failover_rpo_seconds"] = int(agent["environment"]["FAILOVER_RPO_SEC"])
+    return {"variables": variables, "secrets_hash": compose["x-service"]["labels"]["io.holdfast.configuration"]}
+
+
+FILTERS = {"app_version": app_version, "app_layout": app_layout}

@@ -1,14 +1,14 @@
-"""The arguments that a runbook declares in its first play, and the help text that follows from them."""
+"""The arguments and properties that a runbook declares in its first play, and the help text that follows."""
 
 import dataclasses
 import textwrap
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 import yaml
 
-VARIABLE = "runbook_arguments"
+VARIABLE, PROPERTIES = "runbook_arguments", "runbook_properties"
 #: Each type, with its placeholder in help and error messages.
 TYPES = {
     "string": "",
@@ -66,6 +66,28 @@ def parse(declared: Any) -> dict[str, Argument]:
         if mistake := _mistake(fields, set(declared)):
             raise ValueError(f"{VARIABLE}.{name}: {mistake}")
     return {name: Argument(name, **fields) for name, fields in declared.items()}
+
+
+class Properties(TypedDict):
+    """How the engine treats a runbook. docs/runbook-engine.md describes the fields."""
+
+    emergency: bool
+    applies_inventory: bool
+    needs_current_checkout: bool
+
+
+def parse_properties(declared: Any) -> Properties:
+    """Read the value of PROPERTIES. Raises ValueError for a mistake in it."""
+    names = Properties.__annotations__
+    is_valid = isinstance(declared, Mapping) and all(key in names and type(declared[key]) is bool for key in declared)
+    if not is_valid:
+        raise ValueError(f"{PROPERTIES} must map any of {', '.join(names)} to true or false")
+    emergency, applies = declared.get("emergency", False), declared.get("applies_inventory", False)
+    return {
+        "emergency": emergency,
+        "applies_inventory": applies,
+        "needs_current_checkout": declared.get("needs_current_checkout", applies and not emergency),
+    }
 
 
 def _mistake(fields: Any, names: set[str]) -> str:

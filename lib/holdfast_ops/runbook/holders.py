@@ -3,9 +3,12 @@
 import getpass
 import os
 import socket
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from holdfast.region.lock_json import LockHolder
 
+from ..results import error_text
 from .guardian import guardian_pid
 
 
@@ -35,4 +38,13 @@ def rollback_pid(lock: LockHolder, evidence_directory: str) -> int:
     return pid if pid and dead_runs(lock, lock["holder"]) else 0
 
 
-FILTERS = {"dead_runs": dead_runs, "rollback_pid": rollback_pid}
+def lock_errors(results: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Why the module runbook_lock failed, in a loop over hosts or over its own earlier results."""
+    failed = (one for one in results if "lock" not in one and not one.get("skipped"))
+    return [
+        f"{one['item'] if isinstance(one['item'], str) else one['item']['item']}: {error_text(one, 'no reply')[-200:]}"
+        for one in failed
+    ]
+
+
+FILTERS = {"dead_runs": dead_runs, "rollback_pid": rollback_pid, "lock_errors": lock_errors}

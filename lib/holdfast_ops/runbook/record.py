@@ -26,6 +26,10 @@ class CurrentRun(TypedDict, total=False):
     gate: bool  # confirms that no phase starts after a failed one
     given: list[str]  # the names of the -e variables
     attended: bool  # whether someone could answer a prompt
+    # The runbook's declaration.Properties.
+    emergency: bool
+    applies_inventory: bool
+    needs_current_checkout: bool
 
 
 def now() -> str:

@@ -118,6 +118,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
         self.undo: list[cleanup.Undo] = []  # rollback steps, in the order of the changes they undo
         self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
         self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
+        self.deployed_values: dict[str, Any] = {}  # what the run uses instead of pending edits
         self.gate = Gate()
         self.guardian: Guardian[Progress] | None = None
         self.closed = self.done = False
@@ -154,7 +155,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             "pid": os.getpid(),
             "gate": True,
         }
-        self.run |= {"given": sorted(given), "attended": prompt.is_attended()}
+        self.run |= {"given": sorted(given), "attended": prompt.is_attended(), **self.properties}
         self.locks = locks.Locks(self.run["name"], self._start_module)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
@@ -175,9 +176,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
 
         Ansible parses them once, and every play reads that same dictionary.
         """
-        given = load_extra_vars(playbook._loader)
-        self.declared = playbook.get_plays()[0].vars.get(declaration.VARIABLE)
+        given = self.extra_vars = load_extra_vars(playbook._loader)
+        variables = playbook.get_plays()[0].vars
+        self.declared = variables.get(declaration.VARIABLE)
         try:
+            self.properties = declaration.parse_properties(variables.get(declaration.PROPERTIES, {}))
             declared = None if self.declared is None else declaration.parse(self.declared)
         except ValueError as mistake:
             self._refuse(f"{path.name}: {mistake}. See docs/runbook-engine.md.")
@@ -408,7 +411,10 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             self.locks.held.pop(host, None)
             self.closed, self.gate.skip_to = True, CLOSE + 1
         self.down.update(data.get("down") or ())
+        self._use_deployed(data.get("deployed_values") or {})
         for one in data.get("undo") or []:
+            if self.deployed_values:
+                one["vars"] = self.deployed_values | one.get("vars", {})
             cleanup.remember(self.undo, host, one, become)
         if self.record_file:
             self.record["facts"].update(without_secrets(data.get("facts") or {}))
@@ -419,6 +425,12 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             if name in measured:
                 self.record[name] = measured[name]
         self._write()
+
+    def _use_deployed(self, values: dict[str, Any]) -> None:
+        """Override the inventory for all hosts and plays, as -e does. The operator's own -e still wins."""
+        for name in sorted(values.keys() - self.extra_vars.keys()):
+            self.extra_vars[name] = self.deployed_values[name] = values[name]
+            self.console.warning(f"The inventory changes {name}. This run keeps the deployed value, {values[name]}.")
 
     def _ask(self, question: str, seconds: float) -> None:
         """Role `evidence` reads the answer from the environment."""

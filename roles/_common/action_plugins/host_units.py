@@ -22,6 +22,8 @@ class ActionModule(ActionBase):
         options = dict(self._task.args)
         names = check_type_list(options.pop("name"))
         reload = boolean(options.pop("daemon_reload", False))
+        if boolean(options.get("enabled", False)):
+            options["masked"] = False  # a masked unit cannot be enabled
         changed = False
         try:
             for name in names if reload else self._differing(names, wanted_properties(options)):

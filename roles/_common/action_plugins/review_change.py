@@ -22,8 +22,8 @@ class ActionModule(ActionBase):
             accepted = risks.accepted_kinds(self._templar.template(variables.get("accept_changes")))
         except ValueError as mistake:
             return {"failed": True, "msg": str(mistake)}
-        runbook = json.loads(os.environ.get("HOLDFAST_RUN", "{}")).get("runbook", "")
-        refusal, warnings = risks.review(self._task.args["risks"], accepted, runbook)
+        emergency = json.loads(os.environ.get("HOLDFAST_RUN", "{}")).get("emergency", False)
+        refusal, warnings = risks.review(self._task.args["risks"], accepted, emergency)
         for warning in warnings:
             self._display.warning(f"{variables['inventory_hostname']}: {warning}")
         return {"failed": bool(refusal), "msg": refusal}

@@ -246,6 +246,12 @@ argument_specs:
   ready: *main
   verify: *main
   leases: *main
+  layout:
+    short_description: Internal. Read the nodes, regions and witness with which the service is deployed
+    options: {}
+  change_version:
+    short_description: Internal. Replace the service's image and settings, and nothing else
+    options: {}
   tokens:
     short_description: Internal. Apply only the tokens to the deployed containers
     options: *options

@@ -6,3 +6,7 @@ app_host_version:
 app_joined_nodes:
   from: join
   description: The nodes that were empty or recovering and have now joined.
+app_layout:
+  from: layout
+  type: holdfast_ops.rollout.app_version.Layout
+  description: The deployed values of the `variables` that belong to no version, and the `secrets_hash`.

@@ -68,3 +68,12 @@ argument_specs:
           kernel.dmesg_restrict: 1
           kernel.kptr_restrict: 2
   preflight: *main
+  compare:
+    short_description: Internal. Find out whether the kernel settings would change
+    options: {}
+  kernel_trial:
+    short_description: Internal. Load the kernel settings, so that reverting the edit or a reboot undoes them
+    options: {}
+  kernel:
+    short_description: Internal. Load the kernel settings, and keep them
+    options: {}

@@ -3,7 +3,7 @@
     gather_subset: ["!all", "!min", "distribution", "pkg_mgr", "python", "service_mgr"]
   when: ansible_facts.distribution is not defined
 
-- name: Check the operating system and the extra CA certificates
+- name: Check the operating system, the extra CA certificates and the kernel settings
   assert_all:
     checks:
       - that: ansible_facts.distribution == 'Debian' and ansible_facts.distribution_major_version == '13'
@@ -15,6 +15,11 @@
         fail_msg: >-
           baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}.
           Fix the file, or set '' for none.
+
+      - that: baseline_sysctl | fatal_sysctl | length == 0
+        fail_msg: >-
+          baseline_sysctl turns off {{ baseline_sysctl | fatal_sysctl | join(', ') }}, which Holdfast's containers need.
+          Remove that from baseline_sysctl. The firewall already keeps the host from routing other machines' packets.
   vars:
     __baseline_fault: >-
       {{ '' if baseline_extra_ca_certificates == ''

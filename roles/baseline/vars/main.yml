@@ -5,11 +5,6 @@ __baseline_wanted_packages: >-
 # Docker never retries a container that failed to bind. So allow binding to an address that is not up yet, even if
 # baseline_sysctl is set.
 __baseline_kernel: "{{ {'net.ipv4.ip_nonlocal_bind': 1, 'net.ipv6.ip_nonlocal_bind': 1} | combine(baseline_sysctl) }}"
-# Omits the IPv6 settings if the kernel has no IPv6.
-__baseline_kernel_wanted: >-
-  {{ __baseline_kernel | dict2items | rejectattr('key', 'match', 'net.ipv6.'
-  if 'net.ipv6.' not in __baseline_kernel_current.stdout else '^$') | items2dict }}
-__baseline_kernel_wrong: "{{ __baseline_kernel_wanted | sysctl_drift(__baseline_kernel_current.stdout_lines) }}"
 __baseline_max_slew_ppm: 10000
 # The prefix that comments out the pool line in chrony.conf.
 __baseline_disabled_prefix: "#Holdfast uses baseline_ntp_servers: "

@@ -2,6 +2,7 @@
 """Installs gdnsd's configuration, zone and active region as one transaction. On failure, the previous files are served.
 
 Refuses an epoch below the stored one, and another region at the same epoch.
+A move changes only the region: it keeps the deployed configuration and zone, so that it spreads no pending edit.
 Without a move it keeps the stored region, unless another name server has a higher epoch. Then it adopts that one.
 Files are installed only after gdnsd has validated them, and are rolled back if gdnsd fails to load them.
 
@@ -9,6 +10,7 @@ Returns:
     region (str): The region that is held now.
     epoch (int): Its epoch.
     switchover (bool): Whether a switchover is pending.
+    kept (bool): Whether a move kept a configuration that differs from the given one.
     taken_epoch (int, when the epoch was refused): The one that this server holds; a move needs a higher one.
 """
 
@@ -158,6 +160,14 @@ def check(domain: str, config: str, zone: str) -> None:
         shutil.rmtree(candidate, ignore_errors=True)
 
 
+def as_deployed(given: dict[str, Any]) -> dict[str, Any]:
+    """The deployed configuration and zone, if they can serve the new region. Older releases did not save the zone."""
+    config, zone = GDNSD / "config", HELD / f"{given['domain']}.zone"
+    if not (config.is_file() and zone.is_file() and f" {given['region']}_cp => " in config.read_text()):
+        return {}
+    return {"config": config.read_text(), "zone": zone.read_text()}
+
+
 def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = unit_state) -> dict[str, Any]:
     """Installs the configuration and zone, makes gdnsd load them, and returns the module's result.
 
@@ -165,6 +175,9 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
     """
     config_file, zone_file, state_file = GDNSD / "config", GDNSD / "zones" / given["domain"], HELD / "state.json"
     held = read_held(state_file)
+    deployed = as_deployed(given) if given["moves"] or given.get("switchover") else {}
+    kept = deployed.get("config", given["config"]) != given["config"]
+    given = given | deployed
     region, epoch = next_held(held, given, "this server", CONFLICT_FIX)
     zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
     # The switchover flag is persisted, so that a deployment after an interrupted switchover does not send clients back
@@ -175,7 +188,8 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
     if switchover:
         zone = re.sub(r"\d+/1 DYNA \w+!", "1/1 DYNA metafo!", zone)
     state = json.dumps({"region": region, "epoch": epoch} | ({"switchover": True} if switchover else {})) + "\n"
-    update = FileUpdate({state_file: state, config_file: given["config"], zone_file: zone})
+    saved_zone = {HELD / f"{given['domain']}.zone": given["zone"]}
+    update = FileUpdate({state_file: state, config_file: given["config"], zone_file: zone} | saved_zone)
     # The checksum of what gdnsd last loaded, so that the next run completes one that was interrupted before the reload.
     loaded_file = HELD / "loaded"
     loaded = hashlib.sha256((given["config"] + zone).encode()).hexdigest() + "\n"
@@ -189,6 +203,7 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
         "region": region,
         "epoch": epoch,
         "switchover": bool(switchover),
+        "kept": kept,
         "diff": diff,
     }
     active_state = unit()

@@ -163,3 +163,6 @@ argument_specs:
   authority:
     short_description: Install the edges' CA certificate for the health checker
     options: *options
+  compare:
+    short_description: Internal. Refuse another domain or other ports, and find out whether the server would change
+    options: {}

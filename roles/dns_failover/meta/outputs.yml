@@ -4,3 +4,6 @@ dns_failover_observed:
 dns_failover_agreed:
   from: verify
   description: The `region` and `epoch` that all name servers return.
+dns_failover_outdated:
+  from: compare
+  description: Whether this server is deployed, with other settings than the inventory's.

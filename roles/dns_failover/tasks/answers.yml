@@ -12,7 +12,9 @@
       - __dns_failover_answer.region in dns_failover_regions
       - __dns_failover_answer.cp | length > 0
       - __dns_failover_answer.ap | length > 0
-      - (__dns_failover_answer.cp + __dns_failover_answer.ap) | difference(__dns_failover_expected) | length == 0
+      - >-
+        __dns_failover_moved.kept | default(false)
+        or (__dns_failover_answer.cp + __dns_failover_answer.ap) | difference(__dns_failover_expected) | length == 0
     fail_msg: >-
       {{ inventory_hostname }} answers incorrectly for {{ dns_failover_domain }}:
       {{ __dns_failover_answer.problem or 'region ' ~ __dns_failover_answer.region ~ ', addresses '

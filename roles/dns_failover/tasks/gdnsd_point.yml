@@ -6,3 +6,4 @@
     region: "{{ dns_failover_region }}"
     epoch: "{{ dns_failover_epoch | int }}"
     moves: true
+  register: __dns_failover_moved

@@ -95,3 +95,9 @@ argument_specs:
         elements: dict
         default: []
         description: "For each version to keep, its images by role name."
+  compare:
+    short_description: Internal. Find out whether the daemon's configuration would change
+    options: {}
+  reconfigure:
+    short_description: Internal. Write the daemon's configuration, and restart it if that changed
+    options: {}

@@ -1,5 +1,6 @@
 - name: Configure the Docker daemon
-  ansible.builtin.import_tasks: daemon.yml
+  ansible.builtin.include_tasks: daemon.yml
+  when: docker_engine_outdated | default(true)
 
 - name: Configure access to the registry
   ansible.builtin.import_tasks: registry_access.yml

@@ -33,3 +33,11 @@
           outcome: not verified as a client
   run_once: true
   when: not ansible_check_mode and __drill_cut_off
+
+# A failover or restore has done all that it can, whereas voluntary work must not pass if it took the service down.
+- name: Check from the hosts that the service is up
+  ansible.builtin.include_role:
+    name: safeguards
+    tasks_from: any_serving
+    rolespec_validate: false
+  when: not ansible_check_mode and __drill_cut_off and not evidence_current_run.emergency | default(false)

@@ -111,3 +111,6 @@ argument_specs:
   fence: *main
   drain: *main
   unfence: *main
+  change_image:
+    short_description: Internal. Replace the edge's image, and nothing else
+    options: {}

@@ -61,19 +61,18 @@ class Result(TypedDict):
 
 
 def read(path: Path) -> LockHolder:
+    """A damaged file counts as the lock of an unknown run, whose last heartbeat is the time of the file."""
     try:
-        held: LockHolder = json.loads(path.read_text())
+        content, modified = path.read_bytes(), path.stat().st_mtime
     except FileNotFoundError:
         return {}
-    except ValueError:
-        return {
-            "holder": "unknown",
-            "runbook": "unknown",
-            "run": "unknown",
-            "pid": 0,
-            "heartbeat": 0.0,
-            "since": "unknown",
-        }
+    try:
+        held: LockHolder = json.loads(content)
+        if not (isinstance(held["heartbeat"], int | float) and held["holder"] and held["run"]):
+            raise ValueError(held)
+    except (ValueError, KeyError, TypeError):
+        held = {"holder": "unknown", "runbook": "unknown", "run": "unknown", "pid": 0, "since": "unknown"}
+        held["heartbeat"] = modified
     held["age_seconds"] = max(0, int(time.time() - held["heartbeat"]))
     return held
 

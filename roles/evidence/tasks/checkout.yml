@@ -14,7 +14,7 @@
 
 - name: Check that the checkout is current
   ansible.builtin.assert:
-    that: __evidence_stale == '' or evidence_accept_stale_checkout | bool or not __evidence_deploys
+    that: __evidence_stale == '' or evidence_accept_stale_checkout | bool or not __evidence_needs_current
     fail_msg: >-
       This checkout is stale, and would undo the last deployment. {{ __evidence_stale }} (To deploy it anyway, for
       example after the history was rewritten, add -e accept_stale_checkout=true.)
@@ -42,4 +42,4 @@
       {{ lookup('token_check', inventory_dir, reinstated=evidence_reinstated_tokens, tokens=__evidence_tokens,
                 deployed=__evidence_host_records) }}
   run_once: true
-  when: __evidence_deploys_tokens
+  when: __evidence_applies_inventory

@@ -8,7 +8,7 @@
   deployed_checkout:
     path: "{{ __evidence_checkout_file }}"
     checkout: "{{ lookup('checkout', inventory_dir) }}"
-    tokens: "{{ app_api_tokens | default([]) | map(attribute='sha256') if __evidence_deploys_tokens else [] }}"
+    tokens: "{{ app_api_tokens | default([]) | map(attribute='sha256') if __evidence_applies_inventory else [] }}"
     # A playbook takes its lock after preflight, which lasts long enough for a whole run of playbooks/tokens.yml.
     checked: "{{ omit if evidence_current_run else __evidence_deployed.record }}"
-  when: __evidence_stale == '' or __evidence_deploys
+  when: __evidence_stale == '' or __evidence_needs_current

@@ -1,7 +1,7 @@
 # One host of the play locks all of evidence_deployment_hosts by delegation, so that runs with different --limit exclude
 # each other too. The callback plugin holdfast_lock releases the lock, however the playbook ends.
 - name: Lock the hosts
-  when: inventory_hostname == ansible_play_hosts | first
+  when: inventory_hostname == ansible_play_hosts | first and __evidence_deployment | length > 0
   vars:
     __evidence_runbook_lock: >-
       {{ __evidence_host | extract(hostvars, 'evidence_lock_file') | default(evidence_lock_file) }}
@@ -49,14 +49,29 @@
       changed_when: false
       failed_when: false  # a host with a full disk stays unlocked
 
-- name: Check that no other run holds a lock
-  ansible.builtin.assert:
-    that: __evidence_refusals | length == 0
-    fail_msg: "{{ __evidence_lock_refusal }}"
-    quiet: true
+- name: Check that this run holds the lock
+  assert_all:
+    checks:
+      - that: __evidence_deployment | length > 0
+        fail_msg: >-
+          The callback plugin holdfast_lock is not running, so the deployment cannot be locked. Nothing was changed.
+          Use holdfast-deploy, or run ansible-playbook from Holdfast's own directory.
+
+      - that: __evidence_refusals | length == 0
+        fail_msg: "{{ __evidence_lock_refusal }}"
+
+      # Competing runs meet on any host that both can lock, so one is enough.
+      - that: __evidence_attempts | length > 0 or __evidence_lock_errors | length == 0
+        fail_msg: "No host could be locked, so nothing was changed. {{ __evidence_lock_errors | join(' ') }}"
   run_once: true
   vars:
     __evidence_refusals: "{{ __evidence_attempts | rejectattr('taken') | map(attribute='lock') }}"
+
+- name: Warn about the hosts that stay unlocked
+  ansible.builtin.debug:
+    msg: "WARNING: the deployment lock is missing on some hosts. {{ __evidence_lock_errors | join(' ') }}"
+  run_once: true
+  when: __evidence_lock_errors | length > 0
 
 - name: Note which hosts are locked
   ansible.builtin.set_fact:

@@ -47,6 +47,13 @@
           taken_over: "{{ __evidence_lock.taken_over }}"
   when: not ansible_check_mode
 
+- name: Compare the inventory with what is deployed
+  ansible.builtin.include_role:
+    name: safeguards
+    tasks_from: "{{ 'compare' if __evidence_applies_inventory else 'keep' }}"
+    rolespec_validate: false
+  when: safeguards_zone_hosts | default([]) | length > 0
+
 - name: Announce the dry run
   ansible.builtin.debug:
     msg: "Dry run: no lock is taken. A real run would write {{ evidence_run_directory }}/record.json."

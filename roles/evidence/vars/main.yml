@@ -1,6 +1,6 @@
 # Set by the callback plugin holdfast_evidence, and empty without it: the run's name, runbook, operator and pid, the
-# names of its extra variables, whether it is `attended` on a terminal, and `gate`, which confirms that no phase starts
-# after a failed one.
+# names of its extra variables, the runbook's properties, whether it is `attended` on a terminal, and `gate`, which
+# confirms that no phase starts after a failed one.
 evidence_current_run: "{{ lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json }}"
 
 # A drill asks for confirmation only on a terminal, and never once its fault is in place.
@@ -20,20 +20,15 @@ __evidence_deployment: "{{ lookup('ansible.builtin.env', 'HOLDFAST_PLAYBOOK_RUN'
 # A file of its own, which the failover agents do not read.
 __evidence_deployment_lock_file: "{{ evidence_lock_file | dirname }}/deployment.lock"
 __evidence_attempts: "{{ __evidence_acquired.results | default([]) | selectattr('lock.run', 'defined') }}"
+__evidence_lock_errors: >-
+  {{ (__evidence_deployment_locks.results | default([]) + __evidence_acquired.results | default([])) | lock_errors }}
 # Real failovers and restores ignore the deployment lock.
-__evidence_is_emergency: >-
-  {{ not evidence_drill | bool and evidence_current_run.runbook | default('')
-     in ['dr_failover', 'open_region', 'recover', 'restore_key', 'restore_node', 'restore_region'] }}
+__evidence_is_emergency: "{{ not evidence_drill | bool and evidence_current_run.emergency | default(false) }}"
 
 __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
-# Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale
-# checkout must not stop them.
-__evidence_deploys: >-
-  {{ evidence_current_run.runbook | default('') in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back',
-     'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}
-__evidence_deploys_tokens: >-
-  {{ evidence_current_run.runbook | default('') == 'recover'
-  or (__evidence_deploys and evidence_current_run.runbook | default('') != 'rotate_certificates') }}
+# A playbook applies the inventory. A runbook declares whether it does.
+__evidence_applies_inventory: "{{ evidence_current_run.applies_inventory | default(true) }}"
+__evidence_needs_current: "{{ evidence_current_run.needs_current_checkout | default(true) }}"
 
 # Written by the failover agent, and by holdfast-backup-keep.
 __evidence_failovers_directory: /var/lib/holdfast-failover

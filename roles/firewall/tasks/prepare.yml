@@ -9,4 +9,6 @@
 
 - name: Note whether the loaded rules are outdated
   ansible.builtin.set_fact:
-    firewall_outdated: "{{ __firewall_loaded.stdout | default('') is not search(__firewall_hash) }}"
+    firewall_outdated: >-
+      {{ __firewall_loaded.stdout | default('') is not search(__firewall_hash)
+         or 'firewall' in inspection_found.differences | default([]) | map(attribute='area') }}

@@ -676,6 +676,30 @@ groups:
           notice: "Depends on the unit."
           first: "journalctl -u {{ $labels.name }} -n 50"
           runbook_url: docs/alerts/UnitFailed.md
+      # The hosts inspect themselves every three minutes, so these fire after the second inspection that finds a difference.
+      - alert: HostDrift
+        expr: |
+          max by (region, zone, instance, differences) (holdfast_host_differences{part_of="holdfast", level="warning"})
+          or on (instance) label_replace(
+            time() - max by (region, zone, instance) (holdfast_host_inspection_timestamp_seconds{part_of="holdfast"}) > 330,
+            "differences", "Its inspection no longer runs.", "", ""
+          )
+        for: 4m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} differs from what was deployed. {{ $labels.differences }}"
+          notice: "Depends on the difference. The host may not serve, now or after its next boot."
+          first: "/usr/local/lib/holdfast/holdfast-inspect"
+          runbook_url: docs/alerts/HostDrift.md
+      - alert: HostDriftCritical
+        expr: max by (region, zone, instance, differences) (holdfast_host_differences{part_of="holdfast", level="critical"})
+        for: 4m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} differs from what was deployed. {{ $labels.differences }}"
+          notice: "Acknowledged writes can be lost, or the host or its data is unprotected."
+          first: "/usr/local/lib/holdfast/holdfast-inspect"
+          runbook_url: docs/alerts/HostDriftCritical.md
       # A job without targets has no `up` series that could be 0. Expect Alertmanager only where Holdfast also runs Prometheus.
       - alert: JobMissing
         expr: |

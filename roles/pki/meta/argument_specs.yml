@@ -136,3 +136,9 @@ argument_specs:
   reload: *main
   served: *main
   ca: *main
+  compare:
+    short_description: Internal. Find out whether the CA bundle or a certificate would change
+    options: {}
+  replace:
+    short_description: Internal. Replace outdated certificates, and make the running services use them
+    options: {}

@@ -21,6 +21,8 @@
   loop: "{{ pki_certificates }}"
   loop_control:
     label: "{{ item.name }}"
+  register: __pki_keys
 
 - name: Sign the certificates that are missing, outdated or due
-  ansible.builtin.import_tasks: issue.yml
+  ansible.builtin.include_tasks: issue.yml
+  when: pki_outdated | default(true) or __pki_keys is changed

@@ -12,3 +12,4 @@
     ca_key_file: "{{ pki_ca_key_file }}"
     ca_passphrase: "{{ pki_ca_passphrase }}"
   register: __pki_issued
+  changed_when: __pki_issued is changed and __pki_dry_run is undefined

@@ -3,6 +3,7 @@
 
 Returns:
     deployed (dict): See Deployed in holdfast_ops.changes.service.
+    unverified (list): The rollout steps that began on this host, and have not passed their checks.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.holdfast_host import edge_ports, guard, output, text
+from ansible.module_utils.holdfast_zone import STEPS
 
 ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "str", "required": True},  # the host's nodes
@@ -44,7 +46,7 @@ def main() -> None:
         "epoch": max((int(fields.get("region_epoch") or 0) for fields in guards), default=0),
         "rsyslog_files": [] if exists else own_rsyslog_files(),
     }
-    module.exit_json(changed=False, deployed=deployed)
+    module.exit_json(changed=False, deployed=deployed, unverified=[file.stem for file in STEPS.glob("*.json")])
 
 
 if __name__ == "__main__":

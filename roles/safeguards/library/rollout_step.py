@@ -6,12 +6,13 @@ and would go on to break the second.
 
 States:
     begun: Record which checks pass, and the nodes' limits.
-    applied: Return the checks to repeat. If there are none, because nothing changed, remove the record.
+    applied: Return the checks to repeat. If nothing changed, remove the record instead.
     verified: Remove the record.
     failed: Restore the nodes' limits, and keep the record. Reports a change if the limits had differed.
 
 Returns:
-    expected (list, for applied): The checks that must pass again.
+    due (bool, for applied): Whether the step must be verified.
+    expected, connections (list, for applied): The checks and the connections that must pass again.
 """
 
 from __future__ import annotations
@@ -32,7 +33,10 @@ ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "str", "required": True},  # the host's nodes
     "epoch": {"type": "int", "default": 0},  # fail if the region epoch has risen above this; 0 for never
     "passed": {"type": "list", "elements": "str", "default": []},  # for begun: the checks that pass
+    "connections": {"type": "list", "elements": "str", "default": []},  # for begun: those that reach the host
 }
+#: This step is begun only for a change, and `snapshot` does not see what it changes.
+HOST_STEP = "host"
 CONFIGURATION = Path("/etc/holdfast")
 MAXMEMORY = re.compile(r"(?m)^maxmemory (\d+)$")
 
@@ -103,14 +107,18 @@ def main() -> None:
             record = {"passed": [], "epoch": epoch, "before": snapshot(nodes)}
         # Only the later step can repair an instance or the edge, so the nodes' step must not insist on those.
         owed = [check for check in record["passed"] if module.params["name"] != "nodes" or check.split()[0] in nodes]
-        write(module, file, json.dumps(record | {"passed": sorted({*owed, *module.params["passed"]})}))
+        record["passed"] = sorted({*owed, *module.params["passed"]})
+        record["connections"] = sorted({*record.get("connections", []), *module.params["connections"]})
+        write(module, file, json.dumps(record))
         module.exit_json(changed=False)
     if state == "failed":
         module.exit_json(changed=restore_limits(module, record["before"]["limits"]))
-    expected = record["passed"] if state == "applied" and record["before"] != snapshot(nodes) else []
-    if not expected:
+    expected, connections = record["passed"], record["connections"]
+    due = state == "applied" and bool(expected or connections)
+    due = due and (module.params["name"] == HOST_STEP or record["before"] != snapshot(nodes))
+    if not due:
         file.unlink()
-    module.exit_json(changed=False, expected=expected)
+    module.exit_json(changed=False, due=due, expected=expected, connections=connections)
 
 
 if __name__ == "__main__":

@@ -9,4 +9,4 @@
 
 - name: Verify the step
   ansible.builtin.include_tasks: verify.yml
-  when: __safeguards_applied.expected | length > 0
+  when: __safeguards_applied.due

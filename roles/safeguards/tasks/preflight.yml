@@ -7,6 +7,7 @@
 - name: Note the region epoch
   ansible.builtin.set_fact:
     safeguards_is_deployed: "{{ __safeguards_found.deployed.exists }}"
+    safeguards_unverified_steps: "{{ __safeguards_found.unverified }}"
     __safeguards_epoch: >-
       {{ 0 if lookup('ansible.builtin.env', 'HOLDFAST_RUN')
       else __safeguards_all_hosts | map(attribute='epoch') | max }}

@@ -120,3 +120,6 @@ argument_specs:
     options:
       upkeep_names_seconds: *names_seconds
       upkeep_poweroff_seconds: *poweroff_seconds
+  start:
+    short_description: Internal. Start a drained zone's containers as they were deployed
+    options: {}

@@ -26,6 +26,7 @@ from ansible.module_utils.basic import AnsibleModule
 ARGUMENT_SPEC = {
     "keeps_time": {"type": "bool", "required": True},  # whether the host sets its own clock
     "owns_kernel": {"type": "bool", "required": True},  # whether the host has a kernel of its own
+    "inspection": {"type": "dict", "required": True},  # the result of role inspection
 }
 
 SECRETS = ("/etc/holdfast/app/secrets/*", "/etc/holdfast/redis/*/secrets/*")
@@ -41,6 +42,7 @@ ENGINE_PID = Path("/run/docker.pid")
 RESTART_ENGINES = (
     "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
 )
+SITE = "holdfast-deploy site -i INVENTORY"
 #: The maximum age of the authentication failure that verify_network has just caused.
 RECENT_SEC = 120
 
@@ -67,8 +69,8 @@ class Host:
     Each public method returns (passed, evidence), where passed is ``None`` if the check does not apply.
     """
 
-    def __init__(self, keeps_time: bool, owns_kernel: bool) -> None:
-        self.keeps_time, self.owns_kernel = keeps_time, owns_kernel
+    def __init__(self, keeps_time: bool, owns_kernel: bool, inspection: dict[str, Any]) -> None:
+        self.keeps_time, self.owns_kernel, self.inspection = keeps_time, owns_kernel, inspection
         self.containers: list[dict[str, Any]] = []
         self.inspected = "[]"
         if Path("/usr/bin/docker").exists() and (names := output("docker", "ps", "--quiet").split()):
@@ -186,21 +188,23 @@ class Host:
             if container["Config"]["Cmd"] is None and "REDIS_NODE_ID" in str(container["Config"]["Env"])
         ]
 
+    def _inspected(self, areas: tuple[str, ...], evidence: str) -> tuple[bool | None, str]:
+        """Judges these areas of role inspection's result."""
+        faults = [
+            f"{one['what']} Run: {one['fix'] or SITE}" for one in self.inspection["differences"] if one["area"] in areas
+        ]
+        reasons = dict.fromkeys(reason for area, reason in self.inspection["unchecked"].items() if area in areas)
+        faults += [f"could not be checked: {reason}" for reason in reasons]
+        return not faults, "; ".join(faults) or evidence
+
+    def as_deployed(self) -> tuple[bool | None, str]:
+        areas = ("kernel", "units", "docker", "containers", "redis")
+        return self._inspected(areas, "kernel, units, Docker, containers and Redis settings")
+
     def persistence(self) -> tuple[bool | None, str]:
-        wanted = {
-            "appendonly": "yes",
-            "appendfsync": "always",
-            "aof-load-truncated": "no",
-            "maxmemory-policy": "noeviction",
-        }
-        nodes = self._nodes()
-        for node in nodes:
-            name = node["Name"].lstrip("/")
-            for key, value in wanted.items():
-                answer = output("docker", "exec", name, "redis-cli", "config", "get", key).split()
-                if answer != [key, value]:
-                    return False, f"{name}: {key} is {answer[-1] if answer else 'unknown'}, not {value}"
-        return (True, "AOF on, fsynced before each reply") if nodes else (None, "no node")
+        if not self._nodes():
+            return None, "no node"
+        return self._inspected(("durability",), "AOF on, fsynced before each reply")
 
     def volumes(self) -> tuple[bool | None, str]:
         nodes = self._nodes()
@@ -215,16 +219,9 @@ class Host:
         )
 
     def redis_users(self) -> tuple[bool | None, str]:
-        nodes = self._nodes()
-        for node in nodes:
-            name = node["Name"].lstrip("/")
-            users = output("docker", "exec", name, "redis-cli", "acl", "list").splitlines()
-            for user in users:
-                if user.startswith("user default") and " off" not in user:
-                    return False, f"{name}: the default user is on"
-                if "nopass" in user:
-                    return False, f"{name}: {user.split()[1]} needs no password"
-        return (True, "default user off, every other has a password") if nodes else (None, "no node")
+        if not self._nodes():
+            return None, "no node"
+        return self._inspected(("redis_users",), "default user off, every other has a password")
 
     def votes(self) -> tuple[bool | None, str]:
         # The witness runs the nodes' image, but has no vote.
@@ -243,11 +240,7 @@ class Host:
         return (set(states.values()) <= {"member", "a replica"}, evidence) if nodes else (None, "no node")
 
     def firewall(self) -> tuple[bool | None, str]:
-        rules = output("nft", "list", "table", "inet", "holdfast")
-        if "policy drop" not in rules:
-            return False, "the table's default policy is not drop"
-        hash_ = re.search(r'comment "(\S+)"', rules)
-        return True, f"table inet holdfast drops by default, rules {hash_[1][:12] if hash_ else 'without a hash'}"
+        return self._inspected(("firewall",), "the deployed rules are loaded, and drop by default")
 
     def ssh(self) -> tuple[bool | None, str]:
         settings = dict(line.split(" ", 1) for line in output("sshd", "-T").splitlines() if " " in line)
@@ -382,6 +375,7 @@ CHECKS = [
     ("Configuration", "NETWORK_TIMEOUT_SEC fits the network", Host.network_timeout),
     ("Configuration", "MAX_STALENESS_MS is decided", Host.staleness),
     ("Configuration", "LOG_LEVEL is WARNING or ERROR", Host.log_level),
+    ("Configuration", "The running host is as deployed", Host.as_deployed),
     ("Configuration", "Containers have limits", Host.limits),
     ("Configuration", "The clock is kept", Host.time_kept),
     ("Data persistence", "Nodes keep their data on the host's disk", Host.volumes),
@@ -405,7 +399,7 @@ def run(host: Host) -> list[dict[str, Any]]:
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     try:
-        host = Host(module.params["keeps_time"], module.params["owns_kernel"])
+        host = Host(**module.params)
     except (Unknown, ValueError) as error:
         module.fail_json(msg=f"Cannot inspect the host's containers: {error}")
         return

@@ -27,11 +27,17 @@
   become: false
   failed_when: false  # an unreachable port fails its checklist item
 
+- name: Inspect the running host
+  ansible.builtin.import_role:
+    name: inspection
+    rolespec_validate: false
+
 # Must follow the network checks, because it looks for their invalid tokens in the audit log.
 - name: Run the local checks
   verify_host:
     keeps_time: "{{ verify_keeps_time | bool }}"
     owns_kernel: "{{ verify_owns_kernel | bool }}"
+    inspection: "{{ inspection_found }}"
   register: __verify_inside
 
 - name: Check the age of backups and restore drills

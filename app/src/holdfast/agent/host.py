@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ..nodes.command import Failed
 from ..nodes.links import Links
-from ..region.auto import read_lock
+from ..region.auto import LOCK_STALE_SEC, read_lock
 from ..region.lease import Step
 from ..region.serving import RegionRefused
 from ..settings import HostSettings
@@ -26,7 +26,10 @@ class Host:
     def lock(self) -> tuple[str, bool]:
         """Return why the runbook lock pauses failover ('' if it does not), and whether a drill holds it."""
         try:
-            return read_lock((self._directory / "runbook.lock").read_text(), time.time())
+            file, now = self._directory / "runbook.lock", time.time()
+            if now - file.stat().st_mtime > LOCK_STALE_SEC:  # every heartbeat rewrites it, so a damaged one expires too
+                return "", False
+            return read_lock(file.read_text(), now)
         except FileNotFoundError:
             return "", False
         except (OSError, ValueError) as error:

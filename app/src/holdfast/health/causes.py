@@ -11,6 +11,7 @@ from functools import cache
 from typing import NamedTuple
 
 from .diagnosis import SILENT
+from .drift import is_offline
 from .findings import CRITICAL, HOST_LOCAL, Finding
 from .links import Probe, broken_links
 
@@ -74,6 +75,9 @@ class Scope:
     def its_replicator(self, cause: Finding, effect: Finding) -> bool:
         return cause.labels.get("container") == "app_replicate" and self.same_region(cause, effect)
 
+    def on_offline_host(self, cause: Finding, effect: Finding) -> bool:
+        return is_offline(cause) and self.same_host(cause, effect)
+
     def on_lost_host(self, cause: Finding, effect: Finding) -> bool:
         """A host that responds to a probe is not lost: only its exporter or SSH has failed."""
         responds = any(probe.host == self._host(cause) and probe.result != SILENT for probe in self._probes)
@@ -124,6 +128,7 @@ _HOST_UNREACHABLE = ("EdgeDown", "ZoneNotReady", "TargetDown", "NameServerDown",
 
 #: Deeper causes come first. A code never explains itself or one that is listed before it, so there are no cycles.
 RULES = (
+    Rule("HostDrift", ("NodeDown", *_NODE_UNREACHABLE, *_HOST_UNREACHABLE), Scope.on_offline_host),
     Rule("LinkBroken", ("NodeDown",), Scope.node_behind),
     Rule("LinkBroken", ("HostDown", "StandbyBehind", *_NODE_UNREACHABLE, *_HOST_UNREACHABLE), Scope.at_either_end),
     Rule("LinkBroken", (*_FAILING_CALLS, "SlowRequests"), Scope.between_its_zones),

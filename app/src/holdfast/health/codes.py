@@ -9,6 +9,8 @@ CODES: dict[str, tuple[str, ...]] = {
     "CircuitBreakerOpen": ("warning", "Minor. The other nodes are serving. With three nodes, one more failure loses quorum and stops CP mode."),
     "ContainerDown": ("warning", "Minor. Another container or zone takes over."),
     "HostDown": ("warning", "Minor. The other zones are serving."),
+    "HostDrift": ("warning", "Depends on the difference. The host may not serve, now or after its next boot."),
+    "HostDriftCritical": ("critical", "Acknowledged writes can be lost, or the host or its data is unprotected."),
     "LinkBroken": ("warning", "A zone that reaches no quorum stops serving CP mode. Replication over the link lags."),
     "MonitoringBroken": ("warning", "None for clients. Alerts may be missed."),
     "NoRegionServes": ("critical", "Total outage."),

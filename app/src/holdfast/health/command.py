@@ -8,7 +8,7 @@ import os
 import sys
 import time
 from argparse import Namespace
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 from fnmatch import fnmatchcase
@@ -21,21 +21,24 @@ from ..errors import SettingsError
 from ..evidence import files
 from ..nodes.status import Status, other_name, with_last_heartbeat
 from ..settings import Address, NodeSettings
-from . import host, monitors
+from . import drift, host, monitors
 from .causes import explain
 from .deployment import Deployment
 from .diagnosis import CUT, LARGE_LOST, SILENT, RegionView, diagnose
 from .findings import Finding, deduplicate, detected
-from .links import Probe, link_findings, partly_connected
+from .links import Probe, link_findings, partly_connected, sees_only_itself
 from .page import health_page
 from .probe import STEP_SEC, reach
 from .report import Report, merge_reports
 
 #: Environment variables in which the host's `holdfast` wrapper passes the host's state (parsed in host.py).
 LOCK, CONTAINERS, LOG_TAILS = "HOLDFAST_RUNBOOK_LOCK", "HOLDFAST_CONTAINERS", "HOLDFAST_LAST_WORDS"
+INSPECTION = "HOLDFAST_INSPECTION"
 #: `--page -` prints the HTML. On a host the command runs in a container, which cannot write the host's files.
 STDOUT = Path("-")
 MONITORS_UNREACHABLE = "disks, clocks, certificates and backups, because no monitor is reachable"
+OFFLINE = "the other hosts, because this host's containers cannot reach them. They may be serving: ask one of them"
+ALONE = "the other hosts, because none answers. This host may be the one that is cut off: ask another before you act"
 NO_MONITORS = (
     "disks, clocks, certificates and backups, because there are no monitors (playbooks/verify.yml checks them)"
 )
@@ -45,7 +48,7 @@ NO_ALERTS = "Nobody is notified of problems, unless your own Prometheus monitors
 
 def execute(arguments: Namespace) -> int:
     """Run the command and return one of the exit codes in report.py. Raises SettingsError."""
-    report = _merge_host_reports() if arguments.of_hosts else _check_deployment(os.environ)
+    report = _merge_host_reports() if arguments.of_hosts else _check_host(os.environ)
     complete = Deployment.load(os.environ).complete
     report = replace(
         report, findings=tuple(replace(finding, next=complete(finding.next)) for finding in report.findings)
@@ -96,7 +99,17 @@ def _merge_host_reports() -> Report:
     return replace(report, findings=tuple(kept))
 
 
-def _check_deployment(environ: Mapping[str, str]) -> Report:
+def _check_host(environ: Mapping[str, str]) -> Report:
+    """This command runs in a container. If the host has cut that off, every node would seem to be down."""
+    own = list(drift.differences(environ.get(INSPECTION, "")))
+    if not any(map(drift.is_offline, own)):
+        return _check_deployment(environ, own)
+    containers = environ.get(CONTAINERS, "")
+    findings = deduplicate([*own, *host.lock(environ.get(LOCK, ""), time.time()), *host.containers(containers)])
+    return Report("", tuple(findings), (OFFLINE,), tuple(host.versions(containers)))
+
+
+def _check_deployment(environ: Mapping[str, str], own_faults: Sequence[Finding] = ()) -> Report:
     # Imported late: these need the Redis client, which a control machine that runs --combine-hosts lacks.
     from ..nodes.poll import RegionNodes, with_current_members
     from ..region.auto import assess
@@ -140,10 +153,14 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
         for side in sides
         for node, address in side.hosts.items()
     )
-    findings = deduplicate([*link_findings(probes), *findings, *alerts.findings])
+    alerted = drift.without_alerts_about([deployment.host] if environ.get(INSPECTION) else [], alerts.findings)
+    findings = deduplicate([*own_faults, *link_findings(probes), *findings, *alerted])
+    unseen = alerts.unseen
+    if unseen and sees_only_itself(probes):
+        serves, unseen = "", (ALONE, *unseen)
     alive = [side.name for side in sides if not side.silent]
     explained = explain(findings, probes, {deployment.host: config.region}, alive)
-    return Report(serves, explained, alerts.unseen, tuple(host.versions(containers)), notes, probes)
+    return Report(serves, explained, unseen, tuple(host.versions(containers)), notes, probes)
 
 
 def _with_cut_links(here: RegionView, there: RegionView, config: NodeSettings) -> tuple[RegionView, RegionView]:

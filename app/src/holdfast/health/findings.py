@@ -9,8 +9,10 @@ from typing import Any
 from .codes import CODES
 
 CRITICAL, WARNING = "critical", "warning"
+#: The warning and the critical finding for a running host that differs from what was deployed.
+DRIFT = ("HostDrift", "HostDriftCritical")
 #: Findings about the host that reports them.
-HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
+HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady", *DRIFT)
 
 
 @dataclass(frozen=True, slots=True)

@@ -38,6 +38,14 @@ def partly_connected(address: str, client_lists: Collection[Sequence[Mapping[str
     return any(heard) and not all(heard)
 
 
+def sees_only_itself(probes: Sequence[Probe]) -> bool:
+    """Whether the probing host reaches its own nodes, and not even the hosts of the others in its region."""
+    own = [probe for probe in probes if probe.host == probe.source]
+    others = [probe for probe in probes if probe not in own]
+    has_neighbours = any(probe.region == mine.region for probe in others for mine in own)
+    return has_neighbours and all(probe.result == SILENT for probe in others)
+
+
 def broken_links(probes: Sequence[Probe]) -> dict[Probe, str]:
     """Return the probes that failed because of the network, each with its fault: LARGE_LOST or CUT."""
     alive = {(probe.host, probe.node) for probe in probes if probe.source == probe.host and not probe.result}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from .findings import CRITICAL, Finding
+from .findings import CRITICAL, DRIFT, Finding
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,10 @@ class Problem:
 
 
 def group(findings: Sequence[Finding]) -> list[Problem]:
-    """Return critical problems first, and among warnings those with consequences. Otherwise the order is kept."""
+    """Return critical problems first, and within a severity a host's own faults.
+
+    Among other warnings, those with consequences come first. Otherwise the order is kept.
+    """
     present = {finding.identity for finding in findings}
     problems = [
         Problem(finding, tuple(other for other in findings if other.cause == finding.identity))
@@ -54,4 +57,6 @@ def group(findings: Sequence[Finding]) -> list[Problem]:
     ]
     critical = [problem for problem in problems if problem.headline.severity == CRITICAL]
     warnings = [problem for problem in problems if problem not in critical]
-    return [*critical, *sorted(warnings, key=lambda problem: not problem.consequences)]
+    critical.sort(key=lambda problem: problem.cause.code not in DRIFT)
+    warnings.sort(key=lambda problem: (problem.cause.code not in DRIFT, not problem.consequences))
+    return [*critical, *warnings]

@@ -12,6 +12,7 @@ from ..escaping import printable
 from ..evidence.formatting import duration
 from .causes import explain
 from .diagnosis import HERE
+from .drift import without_alerts_about
 from .findings import CRITICAL, HOST_LOCAL, Finding, deduplicate, detected
 from .host import differing_versions, image_of
 from .links import Probe, link_findings
@@ -195,6 +196,7 @@ def merge_reports(
     probes = [replace(probe, source=host) for host, report in received.items() for probe in report.probes]
     observed = list(link_findings(probes))  # first, so that they replace each host's partial view of the links
     observed += [_seen_by(host, finding) for host, report in received.items() for finding in report.findings]
+    observed = without_alerts_about(received, observed)
     observed += _silent_hosts(reports, alerts, regions, errors or {})
     versions: dict[str, list[str]] = {}
     images: dict[str, list[str]] = {}
@@ -207,16 +209,20 @@ def merge_reports(
     observed += differing_versions(images, "across the zones")
     runs = [f"{version} on {', '.join(hosts)}" if len(versions) > 1 else version for version, hosts in versions.items()]
     findings = []
+    observers = sum(bool(report.serves) for report in received.values())
     alive = {regions.get(host, "") for host in received}
     for finding in explain(deduplicate([*observed, *alerts.findings]), probes, regions, alive):
-        if finding.code in _PATH_DEPENDENT and not finding.cause and 0 < len(finding.seen_by) < len(received):
+        if finding.code in _PATH_DEPENDENT and not finding.cause and 0 < len(finding.seen_by) < observers:
             only = f" Reported only by {', '.join(finding.seen_by)}: check the network path from there."
             finding = replace(finding, what=finding.what + only)
         findings.append(finding)
     views: dict[str, list[str]] = {}
     for host, report in received.items():
-        views.setdefault(report.serves, []).append(host)
+        if report.serves:  # a host that is cut off has no view
+            views.setdefault(report.serves, []).append(host)
     serves = "; ".join(f"{', '.join(hosts)}: {text}" if len(views) > 1 else text for text, hosts in views.items())
-    unseen = dict.fromkeys(what for report in (*received.values(), alerts) for what in report.unseen)
+    # If any host has a view, it has checked what those without one could not.
+    seeing = [report for report in received.values() if report.serves or not views]
+    unseen = dict.fromkeys(what for report in (*seeing, alerts) for what in report.unseen)
     notes = dict.fromkeys(note for report in (*received.values(), alerts) for note in report.notes)
     return Report(serves, tuple(findings), tuple(unseen), tuple(runs), tuple(notes), tuple(probes))

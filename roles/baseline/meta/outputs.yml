@@ -1,0 +1,3 @@
+baseline_kernel_outdated:
+  from: compare
+  description: Whether the loaded or the saved kernel settings differ from the inventory's.

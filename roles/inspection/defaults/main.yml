@@ -1,0 +1,1 @@
+inspection_expected: {units: [], compose_files: []}

@@ -1,0 +1,4 @@
+- name: Repair the running host
+  inspect_host:
+    expected: "{{ inspection_expected }}"
+    repair: true

@@ -1,0 +1,3 @@
+pki_outdated:
+  from: compare
+  description: Whether the CA bundle or a certificate is missing, outdated or due.
