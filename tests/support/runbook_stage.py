@@ -209,6 +209,8 @@ class Stage:
         for role, entry in (one.split("/") for one in sorted(used)):
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
                 self._role(role, entry, *([REGISTER_UNDO] if entry == "remember" else []))
+        self._role("safeguards", "compare")
+        (roles / "safeguards/tasks/keep.yml").write_text("[]")
         shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", roles / "dns_failover/tasks")
         for folder in ("vars", "action_plugins", "library", "defaults"):
             shutil.copytree(ROOT / "roles/dns_failover" / folder, roles / "dns_failover" / folder)
