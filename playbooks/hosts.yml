@@ -55,83 +55,8 @@
     - name: Create the keys on the control machine
       ansible.builtin.import_tasks: tasks/create_keys.yml
 
-- name: Find the changes that could stop a deployed host from serving
-  hosts: zones:operations
-  gather_facts: false
-  become: true
-  vars_files: [vars/reached.yml]
-  vars:
-    compares: "{{ safeguards_is_deployed and not ansible_check_mode }}"
-  tasks:
-    - name: Inspect the running host
-      ansible.builtin.include_role:
-        name: inspection
-        rolespec_validate: false
-      when: safeguards_is_deployed
-
-    - name: List what was changed by hand
-      ansible.builtin.debug:
-        msg: "WARNING: {{ inventory_hostname }}: {{ inspection_found.differences | map(attribute='what') | join(' ') }}"
-      when: inspection_found.differences | default([]) | length > 0
-
-    - name: Compare the kernel settings
-      ansible.builtin.import_role:
-        name: baseline
-        tasks_from: compare
-        rolespec_validate: false
-      when: compares
-      tags: [baseline]
-
-    - name: Compare Docker's configuration
-      ansible.builtin.import_role:
-        name: docker_engine
-        tasks_from: compare
-        rolespec_validate: false
-      when: compares
-      tags: [docker_engine]
-
-    - name: Compare the certificates
-      ansible.builtin.import_role:
-        name: pki
-        tasks_from: compare
-        rolespec_validate: false
-      when: compares
-      tags: [pki]
-
-    - name: Note whether the host has such a change, or an unverified one
-      ansible.builtin.set_fact:
-        host_pending: >-
-          {{ compares and (inspection_found.differences | default([]) | length > 0
-             or baseline_kernel_outdated | default(false) or docker_engine_outdated | default(false)
-             or pki_outdated | default(false) or 'host' in safeguards_unverified_steps) }}
-      tags: always
-
-    - name: Check the zones if any host has one
-      ansible.builtin.include_tasks:
-        file: tasks/order_hosts.yml
-        apply:
-          tags: always
-      vars:
-        pending_hosts: >-
-          {{ ansible_play_hosts | map('extract', hostvars) | selectattr('host_pending')
-             | map(attribute='inventory_hostname') }}
-      when: pending_hosts | length > 0
-      tags: always
-
-- name: Repair and change one host at a time
-  hosts: &pending "{{ hostvars.localhost.rollout_hosts | default(['!all']) }}"
-  gather_facts: false
-  become: true
-  serial: "{{ rollout_hosts_at_once | default(1) }}"
-  any_errors_fatal: true
-  tags: always
-  vars:
-    safeguards_step: host
-    safeguards_connections: "{{ reached_from_zones }}"
-  tasks:
-    - name: Change the host, and check it
-      ansible.builtin.include_tasks: tasks/change_host.yml
-      when: host_pending
+- name: Repair and change the deployed hosts
+  ansible.builtin.import_playbook: _deployed_hosts.yml
 
 - name: Configure the OS and prepare the firewall
   hosts: zones:operations
@@ -165,7 +90,7 @@
           when: pending_hosts | length > 0
 
 - name: Change the firewall on one host at a time
-  hosts: *pending
+  hosts: "{{ hostvars.localhost.rollout_hosts | default(['!all']) }}"
   gather_facts: false
   become: true
   serial: "{{ rollout_hosts_at_once | default(1) }}"

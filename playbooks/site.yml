@@ -22,16 +22,7 @@
   ansible.builtin.import_playbook: monitoring.yml
 
 - name: Check the result
-  hosts: zones:operations
-  gather_facts: false
-  become: true
-  tasks:
-    - name: Check that every host is repaired, and that every zone serves
-      ansible.builtin.include_role:
-        name: safeguards
-        tasks_from: serving
-        rolespec_validate: false
-      when: not ansible_check_mode
+  ansible.builtin.import_playbook: _result.yml
 
 - name: Unlock the deployment
   ansible.builtin.import_playbook: _unlock.yml

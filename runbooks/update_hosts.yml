@@ -15,8 +15,6 @@
   any_errors_fatal: true
   tags: always
   vars:
-    runbook_properties:
-      needs_current_checkout: true
     runbook_arguments:
       reboot:
         type: boolean

@@ -7,6 +7,8 @@ from typing import Any
 
 import jinja2
 
+from holdfast_cli.dev.role_variables import is_internal, read_entry_points
+
 from tests.policy.rules import SECRET, Break, rule_tests
 from tests.support import ROOT
 from tests.support.role_sources import load, role_tasks, roles, specs, tasks, templates
@@ -34,8 +36,14 @@ def unconverted(node: jinja2.nodes.Node, kinds: dict[str, str]) -> Iterator[str]
 
 
 def has_its_files(root: Path) -> list[str]:
-    wanted = ["meta/argument_specs.yml", "defaults/main.yml", "tasks/main.yml", "tasks/preflight.yml", "README.md"]
-    return [f"{role.name}: {name} is missing" for role in roles(root) for name in wanted if not (role / name).is_file()]
+    """A role that users cannot call has no settings of theirs to check, and so needs no preflight."""
+    violations = []
+    for role in roles(root):
+        wanted = ["meta/argument_specs.yml", "defaults/main.yml", "tasks/main.yml", "README.md"]
+        if not (role / wanted[0]).is_file() or not all(map(is_internal, read_entry_points(role).values())):
+            wanted.append("tasks/preflight.yml")
+        violations += [f"{role.name}: {name} is missing" for name in wanted if not (role / name).is_file()]
+    return violations
 
 
 def specs_equal_defaults(root: Path) -> list[str]:

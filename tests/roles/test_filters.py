@@ -16,8 +16,11 @@ VALUES = [
     ("stdout_json", [{"stdout": "usage:"}], None),
     ("error_text", [{"stderr": "", "module_stderr": "sudo", "msg": "failed"}, "timeout"], "sudo"),
     ("error_text", [{"skipped": True}, "timeout"], "timeout"),
-    ("sysctl_drift", [{"a.*.b": 0, "range": "1 2"}, ["a.x.b = 0", "a.x.y.b = 1", "range = 1\t2"]], []),
-    ("sysctl_drift", [{"a.*.b": 0, "missing": 1}, ["a.x.b = 0", "a.y.b = 1"]], ["a.*.b", "missing"]),
+    ("fatal_sysctl", [{"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 0, "net.ipv4.tcp_sack": 0}], []),
+    ("fatal_sysctl", [{"net.ipv4.ip_forward": "0", "a.b": 0}], ["net.ipv4.ip_forward"]),
+    ("fatal_sysctl", [{"net/ipv4/ip_forward": False}], ["net/ipv4/ip_forward"]),
+    ("fatal_sysctl", [{"-net.ipv4.conf.*.forwarding": " 0"}], ["-net.ipv4.conf.*.forwarding"]),
+    ("fatal_sysctl", [{"user.max_net_namespaces": 0}], ["user.max_net_namespaces"]),
     ("invalid_openings", [[{"name": "a", "ports": [1, "65535"], "from": ["any"]}, {"name": "b", "ports": [1]}]], ["b"]),
     *(
         ("invalid_openings", [[{"name": "a", "ports": ports, "from": ["any"]}]], ["a"])

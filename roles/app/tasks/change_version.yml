@@ -5,7 +5,7 @@
 - name: Write the Compose file
   ansible.builtin.import_tasks: files.yml
   vars:
-    __app_secrets_kept: "{{ app_layout.secrets_hash }}"
+    __app_kept_hash: "{{ app_layout.secrets_hash }}"
 
 - name: Start the service
   ansible.builtin.import_tasks: run.yml

@@ -12,7 +12,7 @@
           {{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names}
           | combine(__app_access) | to_json }}
         mode: "0644"
-        when: __app_secrets_kept is undefined
+        when: __app_kept_hash is undefined
       # For the records of automatic failovers.
       - directory: /var/lib/holdfast-failover
         owner: "10002"

@@ -12,7 +12,7 @@
 
 - name: Record the deployed checkout
   ansible.builtin.include_tasks: deployed.yml
-  when: __evidence_deploys
+  when: __evidence_needs_current
 
 - name: Release the lock
   runbook_lock:

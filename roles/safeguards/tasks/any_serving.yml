@@ -1,4 +1,13 @@
 # For a control machine that cannot act as a client.
+- name: Find the zones that answer
+  ansible.builtin.import_role:
+    name: network
+    tasks_from: ssh
+    rolespec_validate: false
+  vars:
+    network_ssh_hosts: "{{ safeguards_zone_hosts }}"
+  run_once: true
+
 - name: Ask each zone's edge from its own host
   zone_checks:
     zone: "{{ item | extract(hostvars, 'safeguards_zone') }}"
@@ -6,10 +15,9 @@
     serving: true
     seconds: 10
   delegate_to: "{{ item }}"
-  loop: "{{ safeguards_zone_hosts }}"
+  loop: "{{ network_ssh_probe.answering }}"
   register: __safeguards_asked
   become: true
-  ignore_unreachable: true  # a host that is down serves nothing
   run_once: true
 
 - name: Check that some zone serves each mode

@@ -5,7 +5,7 @@
       set -euo pipefail
       docker compose config --services | grep -Ex {{ item | quote }} |
         xargs docker compose up --detach --no-deps --no-recreate --pull=never --wait \
-          --wait-timeout={{ redis_node_start_timeout_seconds | default(300) | int }}
+          --wait-timeout={{ upkeep_boot_seconds | int }}
     chdir: /opt/holdfast
     executable: /bin/bash
   loop: ["{{ upkeep_nodes | join('|') }}", "app_.*|failover", edge]
