@@ -21,7 +21,7 @@ DEPLOYED = ZONE | {
 @pytest.mark.parametrize(("name", "code"), [("cp.example.test", 0), ("cp.exmaple.test", 2)])
 def test_a_certificate_must_keep_its_names(tmp_path, name, code):
     safeguards = shutil.copytree(ROOT / "roles/safeguards", tmp_path / "roles/safeguards")
-    result = json.dumps({"deployed": DEPLOYED})
+    result = json.dumps({"deployed": DEPLOYED, "unverified": []})
     (safeguards / "library/deployed_service.py").write_text(f"#!/usr/bin/python\n# WANT_JSON\nprint({result!r})\n")
     (firewall := tmp_path / "roles/firewall/tasks").mkdir(parents=True)
     for file in ("preflight.yml", "compare.yml"):

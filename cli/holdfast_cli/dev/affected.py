@@ -71,7 +71,7 @@ AREAS = {
     "roles/edge": "edge distance",
     (
         f"{LIB}/changes roles/safeguards roles/firewall playbooks/tasks playbooks/hosts.yml playbooks/zones.yml "
-        "*_lock.*"
+        "roles/inspection playbooks/_deployed_hosts.yml playbooks/_result.yml *_lock.*"
     ): "mistakes",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
     + " molecule/shared molecule/tests/roles molecule/tests/conftest.py .config/molecule *role_host.py": "roles",

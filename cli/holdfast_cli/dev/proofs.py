@@ -117,7 +117,9 @@ GROUPS = {
         [*LAB, "drill", "--zone", "b"],
         proof("runner_drills"),
     ),
-    "mistakes": with_witness("wrong inventory values under load; competing and killed deployments", proof("mistakes")),
+    "mistakes": with_witness(
+        "wrong inventory values and changes made by hand, under load; competing deployments", proof("mistakes")
+    ),
     "failover": on_new_lab(
         "power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")
     ),

@@ -1,6 +1,6 @@
-"""Wrong inventory values on a serving lab.
+"""Wrong inventory values and changes made by hand, on a serving lab.
 
-Each is refused or stops at the first zone, and the other zones fail no request.
+Each is refused, stops at the first zone or is repaired, and the other zones fail no request.
 """
 
 import contextlib
@@ -16,6 +16,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
+from tests.support.lab.drift import CHANGES, DEPLOYED_AGAIN, differences, health
 from tests.support.lab.measured import hosts_first
 from tests.support.lab.regions import runbook
 from tests.support.programs import succeeded
@@ -159,6 +160,82 @@ def test_a_broken_zone_goes_first_and_its_recreated_node_gets_the_current_limits
         done = succeeded(play(*NODES, variables={"redis_node_cpus": "1.5"}))
     assert re.search(r"PLAY \[Deploy the Redis nodes\].*?ok: \[(\S+)\]", done.stdout, re.DOTALL)[1] == LAST
     assert ['cpus: "1.5"' in on(host, "cat /opt/holdfast/redis_node.yaml") for host in (FIRST, LAST)] == [False, True]
+
+
+@contextlib.contextmanager
+def pending(**edit):
+    """An edit of the inventory that nobody has deployed. With -e, it would count as the operator's wish."""
+    file = ROOT / "inventories/lab/group_vars/all/zz_pending.yml"
+    file.write_text(json.dumps(edit))
+    try:
+        yield
+    finally:
+        file.unlink()
+
+
+def test_patching_and_a_rollback_leave_pending_edits_alone(lab):
+    succeeded(play(*APP, variables={"app_max_staleness_ms": 5001}))
+    edit = {"edge_cp_port": 5443, "public_domain": "kv.exmaple.test", "witness_wanted": False}
+    settings = "grep -hE 'WITNESS|NODES|:5001' /opt/holdfast/app.yaml /opt/holdfast/edge.yaml"
+    before = on(FIRST, settings)
+    with pending(**edit):
+        with load_on(lab, "a", "b", "c"):
+            succeeded(runbook("roll_back", to="previous")[0])
+        on(FIRST, "touch /run/reboot-required")
+        with load_on(lab, "b"):
+            done = succeeded(runbook("update_hosts", confirm="update")[0])
+        assert "not verified" not in done.stdout
+        assert stopped(runbook("rotate_certificates", renew="leaves", confirm="leaves")[0])[1] == {"ports", "names"}
+    assert on(FIRST, settings) == before
+    assert 'MAX_STALENESS_MS: "5000"' in on(FIRST, "cat /opt/holdfast/app.yaml")
+
+
+def test_turning_forwarding_off_is_refused(others_unharmed):
+    done = play("playbooks/hosts.yml", variables={"baseline_sysctl": {"net.ipv4.ip_forward": 0}})
+    assert stopped(done)[1] == set()
+    assert on(FIRST, "sysctl -n net.ipv4.ip_forward") == "1"
+
+
+def test_after_a_flushed_ruleset_health_names_the_fix_and_no_outage(lab, others_unharmed):
+    on(FIRST, "nft flush ruleset")
+    findings = health(lab, FIRST)["findings"]
+    assert [finding["code"] for finding in findings] == ["HostDriftCritical", "HostDrift"]
+    merged = play("playbooks/health.yml").stdout
+    assert "systemctl restart docker" in merged
+    assert "docker restart db_g1" not in merged
+    for finding in findings:
+        on(FIRST, finding["next"])
+    wait_until_ready(lab)
+
+
+def test_site_repairs_every_change_and_one_alert_names_the_host(lab):
+    def alerts():
+        return [one for one in health(lab, SECOND)["findings"] if one["labels"].get("differences")]
+
+    wait_until_ready(lab)
+    with load_on(lab, "b"):
+        for command in (DEPLOYED_AGAIN | CHANGES).values():
+            on(LAST, command)
+        on(FIRST, "docker exec db_g1 redis-cli config set appendfsync no")
+        assert differences(lab, LAST).keys() == (DEPLOYED_AGAIN | CHANGES).keys()
+        listed = succeeded(play("playbooks/hosts.yml", "--check", "--tags=inspection")).stdout
+        assert "db_g1 runs with appendfsync no" in listed
+        wait_on_lab("both hosts' alerts fire", lambda: len(alerts()) == 2, 600)
+        assert {(one["code"], one["labels"]["instance"]) for one in alerts()} == {
+            ("HostDriftCritical", host) for host in (FIRST, LAST)
+        }
+        succeeded(play("playbooks/site.yml"))
+    assert differences(lab, FIRST) == differences(lab, LAST) == {}
+    wait_on_lab("the alerts end", lambda: not alerts(), 90)
+
+
+def test_site_fails_if_it_leaves_a_zone_that_does_not_serve(lab, others_unharmed):
+    on(FIRST, "iptables -I DOCKER-USER -j DROP")
+    try:
+        done = play("playbooks/site.yml", "--tags=inspection", variables={"safeguards_wait_seconds": 10})
+    finally:
+        on(FIRST, "iptables -D DOCKER-USER -j DROP")
+    assert stopped(done)[0] == [FIRST]
 
 
 def test_a_deployment_excludes_others_and_stops_for_a_failover(lab, tmp_path):

@@ -14,7 +14,7 @@ from tests.support.lab.measured import hosts_first
 
 #: Test files that neither disrupt hosts nor measure time, and so may run while site.yml runs again. Tests marked long
 #: are excluded.
-SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
+SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages".split()
 
 
 @pytest.hookimpl(trylast=True)

@@ -40,7 +40,7 @@ def repair(module: AnsibleModule, expected: Expected) -> tuple[Inspection, list[
     repaired: list[Difference] = []
     while True:
         found = inspect(expected)
-        due = [one for one in found.differences if one.fix and not one.by_role and one.fix not in tried]
+        due = [one for one in found.differences if one.fix and not one.manual and one.fix not in tried]
         if not due:
             return found, repaired
         for difference in due:

@@ -75,8 +75,8 @@ class Difference(NamedTuple):
     what: str  # a sentence
     fix: str = ""  # a shell command; empty if only site.yml can repair it
     offline: bool = False  # whether it cuts all containers off from the network
-    #: Whether site.yml leaves it to a role, because the inventory may want something other than what was deployed.
-    by_role: bool = False
+    #: Whether site.yml must not run the fix. It loads firewall rules only on trial, and edits nobody else's file.
+    manual: bool = False
 
     @property
     def critical(self) -> bool:
@@ -187,7 +187,8 @@ class Node(NamedTuple):
         if (found := self.live.get(setting, wanted)) != wanted:
             what = f"{self.name} runs with {setting} {found} instead of {wanted}{impact}."
             fix = shlex.join(["docker", "exec", self.name, "redis-cli", "-e", "config", "set", setting, wanted])
-            yield Difference(area, f"{self.name} {setting}", what, fix, by_role=setting == "maxmemory")
+            # Only site.yml checks that the data fits a lower limit.
+            yield Difference(area, f"{self.name} {setting}", what, "" if setting == "maxmemory" else fix)
 
 
 class Host:
@@ -265,11 +266,11 @@ class Host:
             yield Difference("firewall", "rules", f"{FIREWALL_RULES} is missing, so a boot would open every port.")
         elif "table inet holdfast" not in output("nft", "list", "tables").splitlines():
             what = "The firewall's rules are not loaded, so every port is open."
-            yield Difference("firewall", "rules", what, reload, by_role=True)
+            yield Difference("firewall", "rules", what, reload, manual=True)
         # nft prints rules in its own form, so load the saved ones in an empty network namespace, and print them too.
         elif output(*show.split()) != output("unshare", "--net", "sh", "-c", f"{reload} && {show}"):
             what = f"The firewall's loaded rules differ from {FIREWALL_RULES}."
-            yield Difference("firewall", "rules", what, reload, by_role=True)
+            yield Difference("firewall", "rules", what, reload, manual=True)
 
     def units(self) -> Iterator[Difference]:
         for name in self._expected["units"]:
@@ -283,10 +284,10 @@ class Host:
         settings, edit = self._docker_settings(), f"editor {DOCKER_CONFIGURATION}"
         if settings is None:
             what = f"{DOCKER_CONFIGURATION} is not valid JSON, so Docker would not start again."
-            yield Difference("docker", "configuration", what, edit, by_role=True)
+            yield Difference("docker", "configuration", what, edit, manual=True)
         elif settings.get("iptables") is False or settings.get("userns-remap"):
             what = f"{DOCKER_CONFIGURATION} turns iptables off or sets userns-remap. Holdfast cannot run with either."
-            yield Difference("docker", "configuration", what, f"{edit} && systemctl restart docker", by_role=True)
+            yield Difference("docker", "configuration", what, f"{edit} && systemctl restart docker", manual=True)
             return
         elif self._containers and not settings.get("live-restore"):
             what = f"{DOCKER_CONFIGURATION} lacks live-restore, so restarting Docker would stop all containers."
@@ -294,7 +295,7 @@ class Host:
         if self._running and missing_docker_rules(output("iptables-save"), list(self._running.values())):
             what = "Docker's packet rules are missing, so the containers are cut off from the network."
             # With an invalid configuration, a restart would also leave Docker down.
-            yield Difference("docker", "rules", what, "systemctl restart docker", True, by_role=settings is None)
+            yield Difference("docker", "rules", what, "systemctl restart docker", True, manual=settings is None)
 
     def containers(self) -> Iterator[Difference]:
         files = "".join(text(COMPOSE_PROJECT / file) for file in self._expected["compose_files"])

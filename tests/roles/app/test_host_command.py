@@ -12,7 +12,8 @@ from tests.support import ROOT
 from tests.support.stubs import Exec, Reply, Stub
 
 FACTS = " ".join(
-    f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT")
+    f"--env HOLDFAST_{name}"
+    for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT", "INSPECTION")
 )
 IN_INSTANCE = "exec --interactive * app_* holdfast *"
 ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "app_cp_1", "app_ap_1", "edge"]

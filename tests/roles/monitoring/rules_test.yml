@@ -872,6 +872,23 @@ tests:
           - {labels: '{alertname="UpkeepOverdue"}', value: 1}
       - {expr: 'ALERTS{alertname="UpkeepOverdue"}', eval_time: 17m}
 
+  - name: hosts differ for good, or for one inspection; another's inspection stops
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_host_differences{instance="a1", level="critical", differences="AOF"}', values: "2x10"}
+      - {series: 'holdfast_host_differences{instance="b1", level="warning", differences="unit"}', values: "1x10"}
+      - {series: 'holdfast_host_differences{instance="c1", level="warning", differences="unit"}', values: "1x2 stale"}
+      - {series: 'holdfast_host_inspection_timestamp_seconds{instance="c1"}', values: "0x2 180x2 360x2 540x2"}
+      - {series: 'holdfast_host_inspection_timestamp_seconds{instance="d1"}', values: "0x10"}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertname=~"HostDrift|HostDriftCritical", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="HostDriftCritical", instance="a1"}', value: 1}
+          - {labels: '{alertname="HostDrift", instance="b1"}', value: 1}
+          - {labels: '{alertname="HostDrift", instance="d1"}', value: 1}
+      - {expr: 'ALERTS{instance="c1", alertname="HostDrift", alertstate="firing"}', eval_time: 5m}
+
   - name: upkeep last succeeded 15 days ago
     interval: 1m
     input_series:

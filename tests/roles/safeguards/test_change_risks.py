@@ -4,8 +4,8 @@ The proof group `mistakes` does so on the lab.
 """
 
 import pytest
-from holdfast_ops.changes import firewall, memory, risks, service
-from holdfast_ops.rollout.checks import zones_first
+from holdfast_ops.changes import firewall, memory, names, risks, service
+from holdfast_ops.rollout.checks import host_problems, unserved_modes, zones_first
 
 from tests.support.role_rendering import render
 
@@ -132,16 +132,65 @@ def test_service_changes(change, switches, expected):
 
 def test_the_suggested_override_accepts_everything_that_was_refused_or_accepted():
     found = [{"kind": kind, "message": f"About {kind}."} for kind in ("clients", "ports", None)]
-    override = risks.review(found, {"ports"}, "").refusal.rpartition("-e accept_changes=")[2]
+    override = risks.review(found, {"ports"}, False).refusal.rpartition("-e accept_changes=")[2]
     assert override == "clients,ports"
-    assert risks.review(found, risks.accepted_kinds(override), "") == ("", [risk["message"] for risk in found])
+    assert risks.review(found, risks.accepted_kinds(override), False) == ("", [risk["message"] for risk in found])
 
 
-@pytest.mark.parametrize(("runbook", "refused"), [("recover", False), ("replace_host", False), ("change_zones", True)])
-def test_a_recovery_only_gets_warnings(runbook, refused):
+@pytest.mark.parametrize("emergency", [True, False])
+def test_an_emergency_only_gets_warnings(emergency):
     found = service.risks({"rsyslog_files": ["/etc/rsyslog.d/siem.conf"]}, {}, [])
-    refusal, warnings = risks.review(found, set(), runbook)
-    assert ("siem.conf" in refusal, bool(warnings)) == (refused, not refused)
+    refusal, warnings = risks.review(found, set(), emergency)
+    assert ("siem.conf" in refusal, bool(warnings)) == (not emergency, emergency)
+
+
+def named(*dns_names):
+    return [f"DNS:{name}" for name in ("a1", *dns_names)]
+
+
+@pytest.mark.parametrize(
+    ("dns_names", "edit", "kept"),
+    [
+        (["cp.kv.test", "ap.kv.test"], {}, {}),
+        (["cp.kv.test", "ap.kv.test"], {"edge_ports": [5443, 5002]}, {"edge_cp_port": 5001}),
+        (["cp.vk.test", "ap.vk.test"], {"domain": "vk.test"}, {"public_domain": "kv.test"}),
+        ([], {"domain": "kv.test"}, {}),
+    ],
+    ids=["no edit", "a port", "a misspelt domain", "names of the inventory's own"],
+)
+def test_a_runbook_keeps_the_deployed_ports_and_domain(dns_names, edit, kept):
+    deployed = {"edge_ports": [5001, 5002], "certificate_names": named("cp.kv.test", "ap.kv.test")}
+    wanted = {"edge_ports": [5001, 5002], "certificate_names": named(*dns_names), "domain": "kv.test"} | edit
+    assert service.deployed_values(deployed, wanted) == kept
+
+
+@pytest.mark.parametrize(
+    ("domains", "domain", "cp_port", "expected"),
+    [(["kv.test"], "kv.test", 5001, []), (["kv.test"], "vk.test", 443, ["names", "ports"]), ([], "vk.test", 443, [])],
+    ids=["no edit", "both", "a new server"],
+)
+def test_name_server_changes(domains, domain, cp_port, expected):
+    assert kinds(names.risks(domains, {"cp": 5001, "ap": 5002}, domain, {"cp": cp_port, "ap": 5002})) == expected
+
+
+@pytest.mark.parametrize(
+    ("edge", "is_zone", "fails"),
+    [
+        ({"CP": "ready", "AP": "ready"}, True, False),
+        ({"CP": "standby", "AP": "standby"}, True, False),
+        ({"CP": "fenced", "AP": "fenced"}, True, False),
+        ({"CP": "no_quorum", "AP": "ready"}, True, True),
+        ({}, True, True),
+        ({}, False, False),
+    ],
+)
+def test_a_deployment_fails_on_a_zone_that_does_not_serve_unless_that_is_intended(edge, is_zone, fails):
+    assert bool(host_problems({"edge": edge, "failing": []}, [], is_zone)) == fails
+
+
+def test_a_mode_is_served_only_by_a_ready_edge():
+    results = [{"edge": {"CP": "fenced", "AP": "ready"}}, {"edge": {"CP": "standby", "AP": "standby"}}, {}]
+    assert unserved_modes(results) == ["CP"]
 
 
 def test_the_override_is_a_list_of_known_kinds():
@@ -151,7 +200,7 @@ def test_the_override_is_a_list_of_known_kinds():
 
 
 def test_unverified_and_broken_zones_go_first_unless_batches_depend_on_the_order():
-    checks = [{}, {"broken": True}, {"broken": True, "unverified": True}]
+    checks = [{}, {"failing": ["a check"]}, {"failing": ["a check"], "unverified": True}]
     assert (zones_first("abc", checks, 1), zones_first("abc", checks, [1, 2])) == (["c", "b"], [])
 
 
