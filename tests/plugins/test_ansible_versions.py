@@ -24,9 +24,9 @@ PLAY = """
 """
 
 
-def play_as(version, file):
+def play_as(version, file, first=""):
     file.parent.mkdir(exist_ok=True)
-    file.write_text(PLAY)
+    file.write_text(first + PLAY)
     env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
     command = [sys.executable, "-c", FAKED, version, "-i", "one,two", "-c", "local", file]
     return subprocess.run(command, cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
@@ -45,7 +45,13 @@ def test_an_untested_ansible_version_refuses_a_runbook_before_any_change(tmp_pat
     assert shlex.split(done.stderr.splitlines()[-1]) == fix
 
 
-def test_an_untested_ansible_version_runs_playbooks_without_the_patches(tmp_path):
+def test_an_untested_ansible_version_refuses_a_deployment(tmp_path):
+    done = play_as("2.99.0", tmp_path / "site.yml", f"- import_playbook: {ROOT}/playbooks/_lock.yml")
+    assert (done.returncode, (tmp_path / "changed").exists()) == (2, False), done.stdout + done.stderr
+    assert "2.99.0" in done.stderr
+
+
+def test_an_untested_ansible_version_runs_other_playbooks_without_the_patches(tmp_path):
     done = play_as("2.99.0", tmp_path / "play.yml")
     assert done.returncode == 0 and (tmp_path / "changed").exists() and processes(done) == 2, done.stdout + done.stderr
 

@@ -89,6 +89,11 @@ RUNBOOK = """
 """
 
 
+def runbook_with(**properties: object) -> str:
+    declared = f"  vars: {json.dumps({'runbook_properties': properties})}\n"
+    return RUNBOOK.replace("- name: 1 Open\n", f"- name: 1 Open\n{declared}")
+
+
 class Runs:
     """Sets up a minimal runbook and its inventory in `place`, runs the runbook, and reads its run records."""
 

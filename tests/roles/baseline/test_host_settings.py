@@ -58,6 +58,17 @@ def test_sysctl_allows_nonlocal_bind_and_disables_icmp_redirects(host):
     assert "changed=0 " in done.stdout, done.stdout + done.stderr
 
 
+def test_reverting_a_kernel_setting_on_trial_restores_the_previous_value(host):
+    def ttl():
+        return succeeded(host.run("cat", "/proc/sys/net/ipv4/ip_default_ttl")).stdout
+
+    before = ttl()
+    succeeded(host.play("baseline", "kernel_trial", baseline_sysctl={"net.ipv4.ip_default_ttl": 1}))
+    assert (ttl(), (host.etc / "sysctl.d/60-holdfast.conf").exists()) == ("1\n", False)
+    succeeded(host.play("baseline", "kernel_trial", baseline_sysctl={}))
+    assert ttl() == before
+
+
 @pytest.fixture
 def keys(host):
     """Start an SSH agent with seven keys, and yield an ssh command that offers them all."""

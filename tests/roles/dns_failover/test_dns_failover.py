@@ -274,3 +274,10 @@ def test_the_lock_serializes_concurrent_runs(server):
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     assert entered.wait(60)
     thread.join()
+
+
+def test_a_move_spreads_no_pending_edit(server):
+    config = " east_cp => 1\n west_cp => 2\n"
+    server.serve(config=config)
+    moved = server.serve("west", 2, moves=True, config=f"{config} edited", zone="edited @region@\n")
+    assert (server.state(), (server.gdnsd / "config").read_text(), moved["kept"]) == (WEST, config, True)

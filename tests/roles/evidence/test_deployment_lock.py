@@ -13,7 +13,7 @@ import yaml
 
 from tests.support import ROOT
 from tests.support.loaded_ansible import playbook
-from tests.support.runs import OPERATOR, RUNBOOK, Runs
+from tests.support.runs import OPERATOR, Runs, runbook_with
 
 DEPLOYMENT = f"""
 - ansible.builtin.import_playbook: {ROOT}/playbooks/_lock.yml
@@ -107,7 +107,7 @@ def test_a_killed_deployment_holds_up_neither_its_rerun_nor_its_operators_runboo
 @long
 @pytest.mark.parametrize(("drill", "code"), [(False, 0), (True, 2)])
 def test_a_failover_ignores_the_lock_but_its_drill_does_not(hosts, drill, code):
-    (hosts.place / "runbooks/dr_failover.yml").write_text(RUNBOOK)
+    (hosts.place / "runbooks/dr_failover.yml").write_text(runbook_with(emergency=True))
     hosts.held_by("bert@elsewhere", "two/deployment.lock")
     found, output = hosts.run("-e", f"drill={drill}", "-e", "drills=true", runbook="dr_failover")
     assert (found, "take_over_lock=bert@elsewhere" in output, hosts.left()) == (code, drill, ["two/deployment.lock"]), (
@@ -119,3 +119,10 @@ def test_a_failover_ignores_the_lock_but_its_drill_does_not(hosts, drill, code):
 def test_a_deployment_stops_when_a_restore_starts(hosts):
     hosts.held_by("bert@elsewhere", "restore")
     assert (hosts.deploy(command="mv locks/restore locks/one/runbook.lock"), hosts.left()) == (2, ["one/runbook.lock"])
+
+
+@pytest.mark.parametrize(("broken", "code"), [(["two"], 0), pytest.param(["one", "two"], 2, marks=long)])
+def test_a_deployment_needs_the_lock_on_some_host(hosts, broken, code):
+    for host in broken:
+        (hosts.place / "locks" / host / "deployment.lock").mkdir()
+    assert (hosts.deploy("--limit=one"), (hosts.place / "locked").exists()) == (code, code == 0)

@@ -12,7 +12,7 @@ from tests.support.git_clones import commit, git
 from tests.support.loaded_ansible import playbook
 from tests.support.programs import succeeded
 from tests.support.role_modules import load
-from tests.support.runs import REASON, RUNBOOK, Runs
+from tests.support.runs import REASON, runbook_with, Runs
 
 SITE = "[{hosts: 'one:two', tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}]"
 VAULT = "prod/group_vars/all/vault.yml"
@@ -65,9 +65,10 @@ def test_a_reverted_or_copied_vault_blocks_only_runs_that_deploy_tokens(place, f
     else:
         shutil.copy(place / VAULT, (place / VAULT).with_name("vault_LOCAL_42.yml"))
     assert run(place).returncode == 2
-    for name, code in {"deploy": 2, "recover": 2, "rotate_certificates": 0, "move": 0}.items():
-        (place / f"runbooks/{name}.yml").write_text(RUNBOOK)
-        done = run(place, f"runbooks/{name}.yml")
+    applies = {"applies_inventory": True}
+    for properties, code in [(applies, 2), (applies | {"emergency": True}, 2), ({"needs_current_checkout": True}, 0)]:
+        (place / "runbooks/move.yml").write_text(runbook_with(**properties))
+        done = run(place, "runbooks/move.yml")
         assert done.returncode == code and not list(place.glob("locks/*/runbook.lock")), done.stdout
         assert (
             "vault_LOCAL_42.yml" in done.stderr if fault == "copy" else ("token revoke b" in done.stdout) == bool(code)

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import os
 import time
 
 import pytest
@@ -67,9 +68,10 @@ def test_exactly_one_concurrent_run_gets_the_lock(tmp_path):
     assert len(winners) == 1 and {answer["lock"]["run"] for answer in results} == set(winners)
 
 
-def test_a_damaged_lock_is_refused_and_can_be_taken_over(tmp_path):
+@pytest.mark.parametrize("content", [b"{", b"", b"\0\xff", b"[]", b"{}", b'{"heartbeat": "now"}'])
+def test_a_damaged_lock_is_refused_until_it_expires_or_is_taken_over(tmp_path, content):
     path = tmp_path / "runbook.lock"
-    path.write_text("{")
+    path.write_bytes(content)
     request = {
         "path": str(path),
         "state": "taken",
@@ -81,4 +83,6 @@ def test_a_damaged_lock_is_refused_and_can_be_taken_over(tmp_path):
         "over": [],
     }
     assert not lock_module().act({**request, "take_over": ""}, False)["taken"]
-    assert lock_module().act({**request, "take_over": "unknown"}, False)["taken"]
+    assert lock_module().act({**request, "take_over": "unknown"}, True)["taken"]
+    os.utime(path, (time.time() - 61,) * 2)
+    assert lock_module().act({**request, "take_over": ""}, False)["taken"]

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.git_clones import clone, commit, git
 from tests.support.loaded_ansible import playbook
-from tests.support.runs import REASON, RUNBOOK, Runs
+from tests.support.runs import REASON, Runs, runbook_with
 
 DEPLOY = (
     "- {hosts: 'one:two', gather_facts: false, tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: "
@@ -21,7 +21,7 @@ DEPLOY = (
 def team(tmp_path):
     """Anna has deployed a commit that Ben lacks."""
     Runs(tmp_path)
-    (tmp_path / "runbooks/deploy.yml").write_text(RUNBOOK)
+    (tmp_path / "runbooks/deploy.yml").write_text(runbook_with(applies_inventory=True))
     (tmp_path / "site.yml").write_text(DEPLOY)
     (anna := tmp_path / "anna").mkdir()
     (tmp_path / "hosts.yml").rename(anna / "hosts.yml")

@@ -92,10 +92,30 @@ def test_settings_are_parsed_from_the_first_releases_compose_file():
         pytest.skip("a checkout without its history")
     defaults = yaml.safe_load((ROOT / "roles/app/defaults/main.yml").read_text())
     inner = {"ansible_managed": "", "__app_hash": "h", "__app_replicators": ["app_replicate"], "app_image": image("c")}
-    parsed = app_version.app_version(JINJA.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
+    compose_file = JINJA.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner})
+    assert app_version.app_layout(compose_file)["variables"]["app_local_nodes"] == ["db_g1"]
+    parsed = app_version.app_version(compose_file)
     assert (parsed["version"], parsed["image"]) == ("", image("c"))
     assert parsed["settings"]["app_network_timeout_seconds"] == "1.0" and parsed["settings"]["app_replicas"] == 2
     assert set(parsed["settings"]) <= set(defaults)
+
+
+def test_a_rollback_renders_the_deployed_layout_whatever_the_inventory_says(tmp_path):
+    def compose_file(**variables):
+        read = {"ansible.builtin.import_role": {"name": "app", "tasks_from": "layout"}}
+        template = {"src": f"{ROOT}/roles/app/templates/app.yaml.j2", "dest": str(tmp_path / "app.yaml")}
+        given = json.dumps(HOST_VARIABLES | {"app_image": image("c")} | variables)
+        done = run_play(tmp_path, {"tasks": [read, {"ansible.builtin.template": template}]}, "-e", given)
+        assert done.returncode == 0, done.stdout
+        return (tmp_path / "app.yaml").read_text()
+
+    nodes = [{"name": f"db_g{n}", "host": "one", "address": "192.0.2.1", "port": 6378 + n} for n in (1, 2)]
+    layout = {"app_zone": "01", "app_nodes": nodes, "app_peer_nodes": nodes, "app_peer_region": "no"}
+    layout |= {"app_local_nodes": ["db_g1", "db_g2"], "app_changing_nodes": ["db_g2"], "app_tfstate": True}
+    layout |= {"app_witness": "192.0.2.9:6379", "app_failover_rpo_seconds": 7, "app_secret_key": "another"}
+    deployed = compose_file(**layout)
+    kept = app_version.app_layout(deployed)
+    assert compose_file(**kept["variables"], __app_kept_hash=kept["secrets_hash"]) == deployed
 
 
 def test_only_declared_settings_become_variables():
