@@ -22,7 +22,7 @@
           See: holdfast-deploy health -i {{ inventory_dir | quote }}
 
       - that: __safeguards_unserved | length == 0
-        when: safeguards_zone and __safeguards_sees_all_zones and __safeguards_problems | length == 0
+        when: safeguards_zone | length > 0 and __safeguards_sees_all_zones and __safeguards_problems | length == 0
         fail_msg: >-
           No zone serves {{ __safeguards_unserved | join(' or ') }}.
           See: holdfast-deploy health -i {{ inventory_dir | quote }}
