@@ -19,7 +19,7 @@ GROUPS = {"zones": ["a1"], "operations": ["o1"], "region_east": ["a1"]}
 
 def test_the_documented_runbook_works(tmp_path):
     runs, motd = Runs(tmp_path), tmp_path / "motd"
-    [example] = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/runbook-engine.md").read_text(), re.S)
+    example, *_ = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/runbook-engine.md").read_text(), re.S)
     (file := tmp_path / "runbooks/post_notice.yml").write_text(example.replace("/etc/motd", str(motd)))
     (tmp_path / "zones").write_text("[zones]\na1 ansible_connection=local ansible_become=False\n")
     motd.touch()
