@@ -1,7 +1,7 @@
 """Runs each release's own client tests, taken from Git, against the current client and service.
 
 A failure means that a program written for that release may break. Fix the client, or list the difference here and in
-docs/upgrading.md.
+docs/older-releases.md.
 """
 
 import os

@@ -235,7 +235,7 @@ def test_a_password_that_yaml_would_alter_is_rejected_without_being_shown(worksp
 
 
 #: Each document that shows how to create the vault password -> the prefix that marks a command line in that document.
-DOCUMENTS = {"docs/deploy.md": "$ ", "inventories/production/README.md": "$ ", "playbooks/secrets.yml": "#   "}
+DOCUMENTS = {"docs/runners.md": "$ ", "inventories/production/README.md": "$ ", "playbooks/secrets.yml": "#   "}
 
 
 def lines(document: str) -> str:

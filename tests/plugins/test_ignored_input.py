@@ -199,7 +199,9 @@ def test_the_manuals_hosts_and_settings_get_no_warning(tmp_path):
     files = {f"group_vars/all/{word}.yml": shown_in(f"docs/{page}.md", word) for word, page in settings.items()}
     files |= {
         "hosts": shown_in("inventories/production/README.md", "[region_east]"),
-        "standby.yml": yaml.dump({"zones": {"children": yaml.safe_load(shown_in("docs/layouts.md", "region_west"))}}),
+        "standby.yml": yaml.dump(
+            {"zones": {"children": yaml.safe_load(shown_in("docs/layout-changes.md", "region_west"))}}
+        ),
         "networks.yml": shown_in("docs/networks.md", "private_network"),
     }
     assert warnings(write(tmp_path, files)) == []

@@ -57,7 +57,7 @@ MAIN = {
     "[Alerts](monitoring.md) and [logs](logs.md)": """
         monitoring_receivers monitoring_heartbeat_url app_log_level logs_audit_days
         logs_forward_host verify_accepted""",
-    "[Shared inventories](deploy.md#warnings-about-ignored-input)": "foreign_names",
+    "[Shared inventories](deploy-reference.md#ignored-input)": "foreign_names",
 }
 #: Main settings that only playbooks/group_vars defines, so no argument spec describes them.
 PLAYBOOK_OPTIONS = {
