@@ -56,7 +56,7 @@ def unavailable(reason: str) -> NoReturn:
 
 def pytest_configure() -> None:
     os.environ["HOLDFAST_CONTROL"] = "native"  # run the commands under test directly, not inside the control container
-    os.environ["PATH"] = f"{ROOT}/.venv/bin:{os.environ.get('PATH', os.defpath)}"
+    os.environ["PATH"] = f"{ROOT}/.venv/bin:{os.environ.get('PATH', os.defpath)}:{ROOT}/.venv/fallbacks"
     os.environ["PYTHONPATH"] = f"{ROOT}/app/src"  # for subprocesses, as in bin/test
 
 

@@ -17,6 +17,11 @@ def pytest(*arguments: str) -> list[str]:
     return [PYTHON, "-m", "pytest", "-q", "-ra", "--color=no", "--durations=20", *arguments]
 
 
+def bounded(*arguments: str) -> list[str]:
+    """pytest with a time limit for each test, so that one that hangs fails with its name and stack."""
+    return pytest("--timeout=600", *arguments)
+
+
 def molecule(*scenarios: str) -> list[str]:
     """The command that tests these scenarios in order.
 

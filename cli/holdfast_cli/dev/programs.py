@@ -1,6 +1,7 @@
 """Installs or unpacks the real programs that the tests run."""
 
 import contextlib
+import shlex
 import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -13,6 +14,8 @@ from holdfast_ops.errors import Problem
 from ..lab import machine
 from ..progress import Report
 
+#: Programs that the tests use only if the machine has none. The tests put it at the end of PATH.
+FALLBACKS = paths.VENV / "fallbacks"
 # Shared libraries that the unpacked programs need, with their packages.
 LIBRARIES = {
     "libwrap.so.0": "libwrap0",
@@ -33,7 +36,7 @@ PROGRAMS = {
 }
 
 
-def check_environment() -> str:
+def check_environment(_report: Report) -> str:
     """Check that the requirements are already installed, for --no-install. Returns a note for the progress line."""
     if not (paths.VENV / "bin/pytest").exists():
         raise Problem(
@@ -41,6 +44,28 @@ def check_environment() -> str:
             "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt",
         )
     return "skipped"
+
+
+def prepare_quick(report: Report) -> str:
+    """Install the requirements and Redis into .venv. Needs no root."""
+    note = machine.python_requirements(report)
+    if not (shutil.which("redis-server") or (paths.VENV / "bin/redis-server").exists() or FALLBACKS.exists()):
+        _fallback_redis(report)
+    return note
+
+
+def _fallback_redis(report: Report) -> None:
+    """Unpack this Debian release's Redis. It decides from its program name whether to run as the server."""
+    files = machine.unpacked(report, "redis-tools", libraries=("libatomic1", "libjemalloc2", "liblzf1"))
+    search = ":".join(str(library.parent) for library in files.glob("usr/lib/*/libjemalloc.so.2"))
+    programs = {"redis-server": "redis-check-rdb", "redis-check-aof": "redis-check-rdb", "redis-cli": "redis-cli"}
+    staged = FALLBACKS.with_suffix(".new")
+    staged.mkdir(exist_ok=True)
+    for name, program in programs.items():
+        command = f'exec -a "$0" {shlex.quote(str(files / "usr/bin" / program))} "$@"'
+        (staged / name).write_text(f"#!/bin/bash\nLD_LIBRARY_PATH={shlex.quote(search)} {command}\n")
+        (staged / name).chmod(0o700)
+    staged.rename(FALLBACKS)
 
 
 def prepare(report: Report) -> str:

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from itertools import takewhile
@@ -21,8 +21,8 @@ from holdfast_ops.errors import Problem, last_lines
 from .. import playbook
 from ..lab import machine
 from ..progress import Report, Step, answered, explained
-from . import affected, lint, programs, proofs, results
-from .commands import PYTHON, TOOLING, molecule, pytest, tool
+from . import affected, lint, programs, proofs, quick, results
+from .commands import PYTHON, TOOLING, bounded, molecule, pytest, tool
 
 FAILURE_LINE = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # pytest's and Ansible's failure lines
 DURATION = re.compile(r"(\d+\.\d+)s (?:setup|call|teardown) +(\S+::\S+)")  # a line of pytest's --durations
@@ -35,11 +35,6 @@ def processes(count: int) -> tuple[str, ...]:
     `count` may exceed the number of cores, because these tests mostly wait.
     """
     return "-n", str(count), "--dist", "loadfile"
-
-
-def bounded(*arguments: str) -> list[str]:
-    """pytest with a time limit for each test, so that one that hangs fails with its name and stack."""
-    return pytest("--timeout=600", *arguments)
 
 
 #: Tests that measure time, and so need the machine to themselves.
@@ -62,12 +57,15 @@ STAGES: dict[str, list[list[str]]] = {
     "integration": [bounded(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Reset first: Molecule's state outside the checkout may list hosts that no longer exist.
     "molecule": [tool("molecule", "reset"), molecule("default", "failover")],
+    **quick.STAGES,
     **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
 ALL = ["policy", "unit", "integration", "molecule", "simulation", "lint"]
 #: These stages run two commands at a time, so they list their longest command first.
-IN_PAIRS = ("lint", "unit", "proofs tooling")
+IN_PAIRS = ("lint", "unit", "proofs tooling", "ruff and mypy")
+#: The stages that the quick ones take their tests and linters from.
+OVERLAPS_QUICK = ("policy", "unit", "integration", "lint")
 #: CPU-bound stages without timeouts. If they directly follow a WAITING stage, they run alongside it at idle priority.
 BACKGROUND = ("lint", "simulation")
 #: Stages that leave about a fifth of the CPU idle, waiting for the service's timers or for sequential image builds.
@@ -95,7 +93,8 @@ def stages(arguments: list[str]) -> list[str]:
     `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups.
     """
     if "proofs" not in arguments:
-        return FAST if arguments == ["--fast"] else arguments or ALL
+        named = {"--fast": FAST, "--quick": list(quick.STAGES), "--rest": ALL, "": ALL}
+        return named.get(" ".join(arguments), arguments)
     words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
     if "--changed" in words[words.index("proofs") :]:
         position = words.index("--changed")
@@ -121,12 +120,16 @@ def _main(arguments: list[str]) -> int:
     install = "--no-install" not in arguments
     if not install:
         arguments = [word for word in arguments if word != "--no-install"] or ["policy", "pure", "lint"]
-    os.environ["HOLDFAST_REQUIRE_PROGRAMS"] = str(int(install))  # see tests/support/missing_programs.py
+    is_quick = arguments == ["--quick"]
+    # See tests/support/missing_programs.py.
+    os.environ["HOLDFAST_REQUIRE_PROGRAMS"] = str(int(install and not is_quick))
+    prepare = programs.check_environment if not install else programs.prepare_quick if is_quick else programs.prepare
     if arguments[:1] == ["coverage"]:
-        _coverage(arguments[1:], install)
+        _coverage(arguments[1:], prepare)
     chosen = stages(arguments)
     if unknown := [name for name in chosen if name not in STAGES]:
-        fix = f"choose from {', '.join(ALL)}, proofs, coverage or --fast. bin/test proofs --list shows the groups"
+        choices = ", ".join([*ALL, "proofs", "coverage", "--quick", "--rest"])
+        fix = f"choose from {choices} or --fast. bin/test proofs --list shows the groups"
         raise Problem(f"bin/test has no stage or proof group {unknown[0]!r}", fix, code=2)
     earlier = results.latest() if "--resume" in arguments else {}
     reused = [one for name in chosen if (one := earlier.get(name)) and one.result == "passed" and one.fingerprint]
@@ -135,20 +138,25 @@ def _main(arguments: list[str]) -> int:
     if "--list" in arguments:
         print(proofs.listing([name.removeprefix("proofs ") for name in chosen if name not in ALL]))
     elif chosen:
-        return _run_stages(chosen, reused, install)
+        after_quick = arguments == ["--rest"] and quick.has_passed()
+        commands = {
+            name: quick.for_gate(STAGES[name], after_quick) if name in OVERLAPS_QUICK else STAGES[name]
+            for name in chosen
+        }
+        return _run_stages(commands, reused, prepare)
     else:
         print(results.table(reused) if reused else "The changed files call for no proof group.")
     return 0
 
 
-def _prepare(report: Report, install: bool) -> None:
+def _prepare(report: Report, prepare: Callable[[Report], str]) -> None:
     with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
-        step.note = programs.prepare(report) if install else programs.check_environment()
+        step.note = prepare(report)
 
 
-def _coverage(arguments: list[str], install: bool) -> NoReturn:
+def _coverage(arguments: list[str], prepare: Callable[[Report], str]) -> NoReturn:
     """Continue in .venv's Python, which has coverage.py."""
-    _prepare(Report("coverage", 1), install)
+    _prepare(Report("coverage", 1), prepare)
     sys.stdout.flush()
     os.chdir(paths.ROOT)
     env = playbook.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/cli"}
@@ -182,25 +190,32 @@ def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
         results.record(finished[-1])
 
 
-def _run_stages(chosen: list[str], finished: list[results.Result], install: bool) -> int:
+def _run_stages(
+    commands: dict[str, list[list[str]]], finished: list[results.Result], prepare: Callable[[Report], str]
+) -> int:
+    chosen = list(commands)
     report = Report("test", len(chosen) + 1)
+    is_quick = chosen == list(quick.STAGES)
+    state = quick.begin() if is_quick else ""
+    counts: Counter[str] = Counter()
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
     background_pool = ThreadPoolExecutor(2)
     try:
-        _prepare(report, install)
+        _prepare(report, prepare)
         background: dict[str, list[Future[CommandResult]]] = {}
         for number, name in enumerate(chosen):
             image_build = _prebuild_images() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
                 for later in takewhile(BACKGROUND.__contains__, chosen[number + 1 :]):
                     background[later] = [
-                        background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in STAGES[later]
+                        background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in commands[later]
                     ]
             try:
                 with _recorded(name, finished), report.step(name) as step:
-                    outcomes = _run(report, step, name, background, image_build)
-                    step.note = _summarize(name, outcomes, defaultdict(float) if name in background else seconds)
+                    outcomes = _run(report, step, name, commands[name], background, image_build)
+                    durations = defaultdict(float) if name in background else seconds
+                    step.note = _summarize(name, outcomes, durations, counts)
                 passed.append(f"{name} beside them" if name in background else f"{name} {step.seconds:.0f} s")
             except Problem as problem:
                 failed.append(f"{name} {step.seconds:.0f} s")
@@ -209,7 +224,7 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
         report.fail(problem)
         failed = failed or ["preparation"]
     except KeyboardInterrupt:
-        print("\nStopped." + ("" if set(chosen) <= set(ALL) else " To continue, run the same command with --resume."))
+        print("\nStopped." + (" To continue, run the same command with --resume." if _has_proofs(chosen) else ""))
         return 130
     finally:
         background_pool.shutdown(wait=False, cancel_futures=True)
@@ -224,15 +239,26 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
             ),
             sep="\n",
         )
-    if any(one.stage not in ALL for one in finished):
+    if _has_proofs(one.stage for one in finished):
         print(f"\n{results.table(finished)}")
     minutes = (time.monotonic() - report.started) / 60
     print(
         f"\npassed: {', '.join(passed) or 'nothing'}; failed: {', '.join(failed) or 'nothing'}; "
         f"{minutes:.0f} min in all"
     )
-    print(f"{len(passed)} passed, {len(failed)} failed")
+    if not is_quick:
+        print(f"{len(passed)} passed, {len(failed)} failed")
+        return 1 if failed else 0
+    if not failed:
+        quick.passed(state)
+    # A linter that fails has no count of its own.
+    failures = max(len(failed), counts["failed"] + counts["error"] + counts["errors"])
+    print(f"{quick.LEFT_OUT}\ntests: {counts['passed']} passed, {failures} failed, {counts['skipped']} skipped")
     return 1 if failed else 0
+
+
+def _has_proofs(names: Iterable[str]) -> bool:
+    return any(name.startswith("proofs ") for name in names)
 
 
 def _terminate(process: "subprocess.Popen[str]") -> None:
@@ -281,13 +307,14 @@ def _run(
     report: Report,
     step: Step,
     name: str,
+    commands: list[list[str]],
     background: dict[str, list[Future[CommandResult]]],
     image_build: threading.Thread | None,
 ) -> Iterable[CommandResult]:
     """Run a stage's commands, or wait for them if they were already started in the background."""
 
     def run(command: list[str]) -> CommandResult:
-        if command == ALONE:
+        if command[: len(ALONE)] == ALONE:
             wait([one for stage in background.values() for one in stage])
             if image_build:
                 image_build.join()
@@ -295,11 +322,13 @@ def _run(
 
     if name in background:
         return [one.result() for one in background[name]]
-    return ThreadPoolExecutor(2).map(run, STAGES[name]) if name in IN_PAIRS else map(run, STAGES[name])
+    return ThreadPoolExecutor(2).map(run, commands) if name in IN_PAIRS else map(run, commands)
 
 
-def _summarize(name: str, outcomes: Iterable[CommandResult], seconds: defaultdict[str, float]) -> str:
-    """Return the stage's test counts, and add its slowest tests' durations to `seconds`.
+def _summarize(
+    name: str, outcomes: Iterable[CommandResult], seconds: defaultdict[str, float], totals: Counter[str]
+) -> str:
+    """Return the stage's test counts, add them to `totals`, and add its slowest tests' durations to `seconds`.
 
     Raises Problem if a command failed.
     """
@@ -307,17 +336,19 @@ def _summarize(name: str, outcomes: Iterable[CommandResult], seconds: defaultdic
     for command, code, lines in outcomes:
         for took in filter(None, (DURATION.match(line.strip()) for line in lines)):
             seconds[took[2]] += float(took[1])
-        if name != "lint":
+        if name not in ("lint", "ruff and mypy"):
             counts += COUNTS.findall(lines[-1] if lines else "")
         if code != 0:
             shown = " ".join(Path(word).name if word.startswith("/") else word for word in command)
             failures.append(f"$ {shown}   (exit code {code})\n{why(lines)}")
             if command[:2] == proofs.LAB:  # the remaining commands would find no lab, or another checkout's
                 break
+    for number, outcome in map(str.split, counts):
+        totals[outcome] += int(number)
     if failures:
         raise Problem(
             f"{name}: {len(failures)} of {len(STAGES[name])} commands failed",
-            f"fix it and run bin/test {name}",
+            f"fix it and run bin/test {'--quick' if name in quick.STAGES else name}",
             "\n".join(failures),
         )
     return ", ".join(counts) or "ok"

@@ -156,24 +156,34 @@ def _create_environment(report: Report, python: str) -> None:
     python = python or next(
         (each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable
     )
-    if not _version(python, "ensurepip"):
-        install(report, ["python3-venv"])
     python = os.path.realpath(shutil.which(python) or python)  # it may be a link inside .venv
     for old in (paths.VENV / ".requirements", *paths.VENV.glob("bin/python*"), *paths.VENV.glob("bin/pip*")):
         old.unlink(missing_ok=True)
     shutil.rmtree(paths.VENV / "lib", ignore_errors=True)
-    report.command([python, "-m", "venv", str(paths.VENV)], cause="the Python environment could not be created")
+    cause = "the Python environment could not be created"
+    if _version(python, "ensurepip"):
+        report.command([python, "-m", "venv", str(paths.VENV)], cause=cause)
+        return
+    # Debian has ensurepip in a package of its own, which only root could install.
+    report.command([python, "-m", "venv", "--without-pip", str(paths.VENV)], cause=cause)
+    [wheel] = unpacked(report, "python3-pip-whl").rglob("pip-*.whl")
+    report.command([f"{paths.VENV}/bin/python", f"{wheel}/pip", "install", "--no-index", str(wheel)], cause=cause)
 
 
 def python_environment(report: Report) -> str:
+    """Install what Ansible needs on this machine; returns a note for the step's line."""
+    if not shutil.which("ssh"):
+        install(report, ["openssh-client"])
+    return python_requirements(report)
+
+
+def python_requirements(report: Report) -> str:
     """Create or update `.venv` from requirements.txt; returns a note for the step's line.
 
     A pip installation is its own environment.
 
     `.venv` keeps its interpreter unless that no longer works or HOLDFAST_PYTHON names another version.
     """
-    if not shutil.which("ssh"):
-        install(report, ["openssh-client"])
     if paths.INSTALLED:
         return "there"
     chosen, current = _chosen_python(), f"{paths.VENV}/bin/python"
