@@ -87,72 +87,8 @@
       ansible.builtin.include_tasks: tasks/automatic_drill_armed.yml
       when: failover_by_itself
 
-- name: "1 Open: before a drill, check the standby"
-  hosts: region_{{ to | default('') }}
-  become: true
-  vars: &drill
-    drill_hosts: "{{ groups.zones | reject('in', groups['region_' ~ to]) | list }}"
-    drill_fault: "{{ fault | default('none') }}"
-  tasks:
-    - name: Check that the standby could take over
-      ansible.builtin.include_tasks: tasks/drill_standby.yml
-      when: drill | default(false) | bool
-
-- name: "1 Open: before a drill, check DNS"
-  hosts: name_servers
-  become: true
-  any_errors_fatal: true
-  vars:
-    dns_failover_region: "{{ to }}"
-    dns_failover_epoch: "{{ hostvars.localhost.expected_epoch }}"
-  tasks:
-    - name: Check that DNS could follow
-      ansible.builtin.include_tasks: tasks/drill_dns.yml
-      when: drill | default(false) | bool
-
-- name: "1 Open: confirm the drill, if any"
-  hosts: region_{{ to | default('') }}
-  become: true
-  vars: *drill
-  tasks:
-    - name: Confirm the drill
-      ansible.builtin.include_tasks: tasks/drill_confirm.yml
-      when: drill | default(false) | bool
-
-- name: "1 Open: start the drill, if any"
-  hosts: &lost zones:!region_{{ to | default('*', true) }}
-  become: true
-  any_errors_fatal: true
-  vars: *drill
-  tasks:
-    - name: Check that every host could be fenced and reopened
-      ansible.builtin.include_role:
-        name: region
-        tasks_from: observe
-      when: drill | default(false) | bool and drill_fault != 'power'
-
-    - name: Check that SSH would outlast a partition
-      ansible.builtin.include_role:
-        name: drill
-        tasks_from: tunnel
-      when: drill | default(false) | bool and drill_fault == 'partition'
-
-    - name: Set up the drill
-      ansible.builtin.include_role:
-        name: drill
-        tasks_from: setup
-      vars:
-        firewall_isolation_seconds: 240  # noqa: var-naming[no-role-prefix] - until it is made persistent below
-      when: drill | default(false) | bool and not ansible_check_mode
-
-- name: "2 Preflight: with by=agents, leave the failover to them"
-  hosts: region_{{ to | default('') }}
-  become: true
-  any_errors_fatal: true
-  tasks:
-    - name: Watch the automatic failover, then continue at Verify
-      ansible.builtin.include_tasks: tasks/automatic_drill.yml
-      when: failover_by_itself
+- name: "Drill only: check the standby, then inject the fault"
+  ansible.builtin.import_playbook: _drill_start.yml
 
 - name: "2 Preflight: plan the failover"
   hosts: region_{{ to | default('') }}
@@ -226,7 +162,7 @@
 
 # No any_errors_fatal: if one host cannot be fenced, the others must still be.
 - name: "4 Prepare: fence the old region"
-  hosts: *lost
+  hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   vars:
     region_epoch: "{{ hostvars.localhost.plan.epoch }}"
@@ -272,18 +208,8 @@
               if drill | default(false) | bool else 'Power it off, then run again with -e accept_unfenced=' ~ region }}.
             quiet: true
 
-- name: "4 Prepare: keep a drill's isolation in place"
-  hosts: *lost
-  become: true
-  any_errors_fatal: true
-  tasks:
-    - name: Make the isolation persistent, or abort
-      ansible.builtin.include_role: &persist
-        name: firewall
-        tasks_from: persist
-        rolespec_validate: false
-      when: &isolated >-
-        drill | default(false) | bool and fault | default('') in ['partition', 'link'] and not ansible_check_mode
+- name: "Drill only: keep the old region isolated"
+  ansible.builtin.import_playbook: _drill_isolate_after_fence.yml
 
 - name: "5 Switch: DNS"
   hosts: name_servers_reached
@@ -322,24 +248,15 @@
       vars:
         region_claims: "{{ hostvars.localhost.claims }}"
 
-- name: "6 Verify: with by=agents, keep the isolation in place"
-  hosts: *lost
-  become: true
-  vars:
-    next_step: &active >-
-      run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover
-  tasks:
-    - name: Make the isolation persistent
-      ansible.builtin.include_role: *persist
-      when:
-        - failover_by_itself
-        - *isolated
+- name: "Drill only: with by=agents, keep the old region isolated"
+  ansible.builtin.import_playbook: _drill_isolate_after_takeover.yml
 
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
   vars:
-    next_step: *active
+    next_step: &active >-
+      run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat the failover
   tasks:
     - name: Test reads and writes through DNS
       ansible.builtin.include_role:

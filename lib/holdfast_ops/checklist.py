@@ -233,7 +233,7 @@ def runbooks_item(directory: str, syntax_check: dict[str, Any]) -> dict[str, Any
     """Checks that the incident table in README.md matches the runbooks, and that they passed --syntax-check."""
     readme = Path(directory) / "README.md"
     incidents = INCIDENT.findall(readme.read_text()) if readme.is_file() else []
-    present = {path.name for path in Path(directory).glob("*.yml")}
+    present = {path.name for path in Path(directory).glob("[!_]*.yml")}  # the others are imported plays
     wrong = [] if incidents else [f"{readme} lists no incidents"]
     wrong += [
         f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in present

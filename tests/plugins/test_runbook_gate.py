@@ -5,9 +5,10 @@ from holdfast_ops.runbook import validation
 
 from tests.support import ROOT, plans
 from tests.support.loaded_ansible import playbook
+from tests.support.role_sources import runbooks
 from tests.support.runbook_stage import RUNBOOK_ARGUMENTS, Stage, phase_of, plays
 
-RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
+RUNBOOKS = sorted(path.stem for path in runbooks(ROOT))
 #: `bin/test` covers dr_failover, and `bin/test proofs` the other runbooks.
 EACH_RUNBOOK = [pytest.param(name, marks=[] if name == "dr_failover" else pytest.mark.long) for name in RUNBOOKS]
 #: Each runbook's required arguments, with an invalid value for each.

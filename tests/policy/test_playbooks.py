@@ -8,7 +8,7 @@ from typing import Any
 
 from tests.policy.rules import Break, rule_tests
 from tests.support import ROOT
-from tests.support.role_sources import load, role_tasks, roles, tasks
+from tests.support.role_sources import load, located_plays, role_tasks, roles, runbook_plays, runbooks, tasks
 
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Release", "Close"]
 HEADER = ["When to use", "When not to use", "Impact", "Duration", "Rollback", "Command"]
@@ -16,10 +16,6 @@ HEADER = ["When to use", "When not to use", "Impact", "Duration", "Rollback", "C
 
 def playbooks(root: Path) -> list[Path]:
     return sorted((root / "playbooks").glob("*.yml"))
-
-
-def runbooks(root: Path) -> list[Path]:
-    return sorted((root / "runbooks").glob("*.yml"))
 
 
 def site_only_imports(root: Path) -> list[str]:
@@ -65,7 +61,7 @@ def runbooks_have_their_phases(root: Path) -> list[str]:
     """Phases are named `<number> <title>`, as in runbooks/README.md. An empty phase is omitted."""
     violations = []
     for path in runbooks(root):
-        found = [match for title in titles(load(path)) if (match := re.match(r"(\d+)\.? (\w+)", title))]
+        found = [match for title in titles(runbook_plays(path)) if (match := re.match(r"(\d+)\.? (\w+)", title))]
         numbers = [int(match[1]) for match in found]
         for match in found:
             if match[2] not in PHASES or PHASES.index(match[2]) + 1 != int(match[1]):
@@ -73,7 +69,7 @@ def runbooks_have_their_phases(root: Path) -> list[str]:
                     f"{path.name}: {match[0]!r} is no phase; they are "
                     + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1))
                 )
-        names = [play.get("name") for play in load(path)]
+        names = [play.get("name") for play in runbook_plays(path)]
         violations += [f"{path.name}: several plays are named {name!r}" for name in set(names) if names.count(name) > 1]
         if numbers != sorted(numbers):
             violations.append(f"{path.name}: the phases are out of order: {numbers}")
@@ -115,7 +111,7 @@ def phases_of_one_play_end_together(root: Path) -> list[str]:
     """
     violations = []
     for path in runbooks(root):
-        for play in load(path):
+        for play in runbook_plays(path):
             inside = [title for title in titles([play]) if re.match(r"\d+\.? \w+", title)]
             if len(inside) > 1 and play.get("any_errors_fatal") is not True:
                 violations.append(f"{path.name}: {', '.join(inside)} stand in one play without any_errors_fatal: true")
@@ -126,15 +122,15 @@ def runbooks_leave_evidence(root: Path) -> list[str]:
     """The Open and Close phases must use role evidence, as must Confirm if a Switch follows."""
     violations = []
     for path in runbooks(root):
-        plays, entered = load(path), []
+        plays, entered = runbook_plays(path), []
         for play in plays:
             for task in tasks(play.get("tasks")):
                 used = task.get("ansible.builtin.import_role") or {}
                 if used.get("name") == "evidence":
                     entered.append(used.get("tasks_from", "main"))
-        needed = ["open", "close"] + (
-            ["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else []
-        )
+        steps = [step for play in plays for step in (play, *tasks(play.get("tasks")))]
+        switches = any(str(step.get("name")).startswith("5 Switch") for step in steps)
+        needed = ["open", "close"] + (["confirm"] if switches else [])
         violations += [
             f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered
         ]
@@ -167,7 +163,7 @@ def runbooks_read_what_is_set(root: Path) -> list[str]:
     for task in (task for role in roles(root) for _, task in role_tasks(role)):
         facts |= {*(task.get("ansible.builtin.set_fact") or {}), task.get("register")}
     for path in runbooks(root):
-        for play in load(path):
+        for play in runbook_plays(path):
             inside = list(tasks(play.get("tasks")))
             given = {name for task in inside for name in (*(task.get("vars") or {}), task.get("register"))}
             used = {(task.get("ansible.builtin.import_role") or {}).get("name") for task in inside} - {None}
@@ -185,7 +181,14 @@ def runbooks_read_what_is_set(root: Path) -> list[str]:
     return violations
 
 
+def imported_plays_are_used(root: Path) -> list[str]:
+    """The other rules see the plays in runbooks/_*.yml only through the runbook that imports them."""
+    used = {file for path in runbooks(root) for file, _, _ in located_plays(path)}
+    return [f"{path.name}: no runbook imports it" for path in sorted(root.glob("runbooks/_*.yml")) if path not in used]
+
+
 RULES = [
+    imported_plays_are_used,
     site_only_imports,
     plays_have_tags,
     runbooks_have_their_phases,
@@ -201,6 +204,13 @@ GOOD = {
     "roles/lamp/vars/main.yml": "__lamp_words: off\n",
     "playbooks/site.yml": "- name: Import the zones\n  ansible.builtin.import_playbook: zones.yml\n",
     "playbooks/zones.yml": "- name: Every zone answers\n  hosts: zones\n  roles:\n    - {role: lamp, tags: [lamp]}\n",
+    "runbooks/_rehearse.yml": """- name: 1 Open the rehearsal
+  hosts: zones
+  any_errors_fatal: true
+  tasks:
+    - name: 2 Preflight the rehearsal
+      block: [{ansible.builtin.debug: {var: __lamp_plan}}]
+""",
     "runbooks/close.yml": """# Close a zone.
 # When to use: a zone misbehaves.
 # When not to use: a second zone is away.
@@ -220,6 +230,8 @@ GOOD = {
   hosts: zones
   tasks:
     - ansible.builtin.import_role: {name: evidence, tasks_from: open}
+- name: Rehearse
+  ansible.builtin.import_playbook: _rehearse.yml
 - name: 2 Preflight
   hosts: zones
 - name: 3 Confirm
@@ -275,6 +287,11 @@ BREAKS: list[Break] = [
     (runbooks_have_their_header, "runbooks/open.yml", "", ""),
     (runbooks_have_their_header, "runbooks/close.yml", "holdfast-deploy run close", "see above"),
     (runbooks_read_what_is_set, "runbooks/close.yml", "__lamp_plan", "__lamp_words"),
+    (imported_plays_are_used, "runbooks/_unused.yml", "", "[]"),
+    (runbooks_have_their_phases, "runbooks/_rehearse.yml", "2 Preflight", "4 Prepare"),
+    (runbooks_have_their_phases, "runbooks/_rehearse.yml", "1 Open the rehearsal", "1 Open the run"),
+    (phases_of_one_play_end_together, "runbooks/_rehearse.yml", "  any_errors_fatal: true\n", ""),
+    (runbooks_read_what_is_set, "runbooks/_rehearse.yml", "__lamp_plan", "__lamp_words"),
 ]
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.programs import write_program
-from tests.support.runbook_stage import Stage, play_lines, plays, use_real_tasks
+from tests.support.runbook_stage import Stage, play_positions, plays, use_real_tasks
 
 ISOLATED_AT = "2026-03-01T10:00:00.123Z"
 FAULT_ENDS = {"power": ["drill/power_on"], "partition": ["firewall/rejoin"], "link": ["firewall/rejoin"], "none": []}
@@ -60,7 +60,7 @@ def drill(stage, ssh):
 def real_preflight():
     """The call that plans the failover after the fault."""
     names = [play["name"] for play in plays("dr_failover")]
-    return f"{play_lines('dr_failover')[names.index('2 Preflight: plan the failover')]}|region/plan|d1"
+    return f"{play_positions('dr_failover')[names.index('2 Preflight: plan the failover')]}|region/plan|d1"
 
 
 def in_order(wanted, steps):
@@ -91,6 +91,24 @@ def test_a_refused_drill_neither_silences_nor_breaks_anything(drill, fault, obst
     done = drill(fault, **obstacle)
     assert (done.code, done.records[0]["fault"], done.undone, done.unlocked) == (2, None, [], True), done.output
     assert "monitoring/silence" not in done.steps
+
+
+def test_the_plays_of_a_drill_do_not_run_without_their_runbook(stage, ssh):
+    given = {"to": "west", "confirm": "west", "drill": True, "fault": "partition", "drills_allowed": True}
+    done = stage.run("_drill_start", ansible_port=ssh, **given)
+    assert (done.code, done.called) == (2, []), done.output
+
+
+@pytest.mark.parametrize(
+    ("more", "before", "after"),
+    [({}, "app/stop", "dns_failover/point"), (ARMED, "region/taken_over", "drill/client")],
+    ids=["operator", "agents"],
+)
+def test_a_drill_stops_if_its_isolation_cannot_be_made_persistent(drill, more, before, after):
+    done = drill("link", broken="firewall/persist", **more)
+    assert done.code == 2 and in_order([before, "firewall/persist"], done.steps), done.output
+    assert after not in done.steps
+    assert ("firewall/rejoin" in done.undone) == (not more), "only a drill that has not switched is rolled back"
 
 
 @long

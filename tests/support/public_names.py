@@ -76,12 +76,12 @@ def commands() -> Names:
 
 
 def files() -> Names:
-    for folder, pattern in (("bin", "*"), ("playbooks", "*.yml"), ("runbooks", "*.yml")):
+    for folder, pattern in (("bin", "*"), ("playbooks", "*.yml"), ("runbooks", "[!_]*.yml")):
         yield folder, (path.stem for path in (ROOT / folder).glob(pattern) if path.is_file())
 
 
 def runbook_arguments() -> Names:
-    for path in ROOT.glob("runbooks/*.yml"):
+    for path in ROOT.glob("runbooks/[!_]*.yml"):
         described = subprocess.check_output([sys.executable, ROOT / "bin/holdfast-deploy", "run", path.stem], text=True)
         yield f"runbook {path.stem}", re.findall(r'\b([a-z_]+)(?:=|": )', described)
 

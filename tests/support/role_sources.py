@@ -9,6 +9,7 @@ import yaml
 #: Task keys that hold a bare Jinja expression, and keys that hold a message.
 CONDITIONS = {"when", "that", "until", "failed_when", "changed_when"}
 MESSAGES = {"fail_msg", "success_msg", "msg"}
+IMPORT = "ansible.builtin.import_playbook"
 
 
 class Loader(yaml.CSafeLoader):
@@ -22,6 +23,25 @@ Loader.add_multi_constructor(
 
 def load(path: Path) -> Any:
     return yaml.load(path.read_text(), Loader)  # noqa: S506 - a safe loader
+
+
+def runbooks(root: Path) -> list[Path]:
+    """The runbooks. A file whose name starts with an underscore holds plays that a runbook imports."""
+    return sorted((root / "runbooks").glob("[!_]*.yml"))
+
+
+def located_plays(runbook: Path) -> Iterator[tuple[Path, int, dict[str, Any]]]:
+    """Yield (file, line, play) in the order of a run. An import from the same directory is replaced by its plays."""
+    nodes = yaml.compose(runbook.read_text(), Loader).value
+    for node, play in zip(nodes, load(runbook), strict=True):
+        if IMPORT in play and "/" not in play[IMPORT]:
+            yield from located_plays(runbook.with_name(play[IMPORT]))
+        else:
+            yield runbook, node.start_mark.line + 1, play
+
+
+def runbook_plays(runbook: Path) -> list[dict[str, Any]]:
+    return [play for _, _, play in located_plays(runbook)]
 
 
 def roles(root: Path) -> list[Path]:

@@ -18,10 +18,9 @@ from holdfast_ops.hosts.replacement import replacement_steps
 from tests.support import ROOT, plans
 from tests.support.loaded_ansible import playbook
 from tests.support.role_modules import copy_common
-from tests.support.role_sources import tasks
+from tests.support.role_sources import IMPORT, located_plays, runbook_plays, runbooks, tasks
 
 CONCURRENT_RUNS = 2
-IMPORT = "ansible.builtin.import_playbook"
 HOSTS = {"a1": "east", "b1": "east", "d1": "west", "o1": ""}
 #: Valid arguments for each runbook. `confirm` answers the confirmation prompt.
 RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
@@ -105,18 +104,21 @@ def entries(play: dict[str, Any]) -> list[str]:
 
 @functools.cache
 def plays(runbook: str) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = yaml.safe_load((ROOT / f"runbooks/{runbook}.yml").read_text())
-    return found
+    """The runbook's plays, including those that it imports from runbooks/."""
+    return runbook_plays(ROOT / f"runbooks/{runbook}.yml")
 
 
 def phase_of(play: dict[str, Any]) -> str:
     return str(play["name"]).partition(":")[0]
 
 
-def play_lines(runbook: str) -> list[int]:
-    """The line on which each play begins."""
-    lines = enumerate((ROOT / f"runbooks/{runbook}.yml").read_text().splitlines(), 1)
-    return [number for number, line in lines if line.startswith("- ")]
+@functools.cache
+def play_positions(runbook: str) -> list[str]:
+    """Where each play begins, as `<file name>:<line>`. An imported playbook's position is that of its stub."""
+    return [
+        f"{Path(play.get(IMPORT, file)).name}:{line}"
+        for file, line, play in located_plays(ROOT / f"runbooks/{runbook}.yml")
+    ]
 
 
 class Run:
@@ -125,13 +127,13 @@ class Run:
     def __init__(self, runbook: str, code: int, output: str, place: Path) -> None:
         self.code, self.runbook, self.output = code, runbook, " ".join(output.split())
         called = (place / "called").read_text().splitlines() if (place / "called").exists() else []
-        #: The line of the file on which each play begins.
-        self.begin = begin = play_lines(runbook)
-        #: (play's number in the file, entry point, host), in the order of the calls.
+        #: Where each play begins.
+        self.begin = begin = play_positions(runbook)
+        #: (play's index in `plays`, entry point, host), in the order of the calls.
         self.called = [
-            (begin.index(int(line)), entry, host)
-            for line, entry, host in (each.split("|") for each in called)
-            if int(line) in begin
+            (begin.index(position), entry, host)
+            for position, entry, host in (each.split("|") for each in called)
+            if position in begin
         ]
         undone = (place / "undone").read_text().splitlines() if (place / "undone").exists() else []
         #: The entry points that the rollback called, in order.
@@ -191,9 +193,7 @@ class Stage:
             (roles / "region" / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         copy_common(roles)
-        used = {
-            entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)
-        }
+        used = {entry for path in runbooks(ROOT) for play in plays(path.stem) for entry in entries(play)}
         used |= {
             entry
             for path in ROOT.glob("runbooks/tasks/*.yml")
@@ -222,16 +222,13 @@ class Stage:
         path.write_text(json.dumps([stand_in, *({"name": "Go on", **task} for task in more)]))
 
     def _file(self, runbook: str) -> Path:
-        """Return the runbook's path. If it imports playbooks, return a copy that imports stubs.
+        """Return the runbook's path. If it imports from playbooks/, return a copy that imports stubs instead.
 
-        Calls are attributed to plays by line number, so each stub's play starts on the same line as its import.
+        Calls are attributed to plays by file name and line. Each stub's play starts on the same line as its import.
         """
         file, place = ROOT / f"runbooks/{runbook}.yml", self.place / "copies" / runbook
-        imports = [
-            (play[IMPORT], begin)
-            for play, begin in zip(plays(runbook), play_lines(runbook), strict=True)
-            if IMPORT in play
-        ]
+        located = list(located_plays(file))
+        imports = [(play[IMPORT], line) for _, line, play in located if IMPORT in play]
         if not imports:
             return file
         if not place.exists():
@@ -244,7 +241,8 @@ class Stage:
                     "tasks": [{"name": "Play it", "call": {"entry": f"playbooks/{Path(name).stem}"}}],
                 }
                 (place / "runbooks" / name).resolve().write_text("\n" * (begin - 1) + json.dumps([play]))
-            shutil.copy(file, place / "runbooks" / file.name)
+            for source in {source for source, _, _ in located}:
+                shutil.copy(source, place / "runbooks")
         return place / "runbooks" / file.name
 
     def _inventory(self, place: Path, dead: tuple[str, ...]) -> Path:
@@ -316,7 +314,7 @@ class Stage:
         """
         place = self.place / str(next(self.numbers))
         (place / "evidence").mkdir(parents=True)
-        given = {"reason": "a run on a stage", **RUNBOOK_ARGUMENTS[runbook], **more}
+        given = {"reason": "a run on a stage", **RUNBOOK_ARGUMENTS.get(runbook, {}), **more}
         for argument in without:
             given.pop(argument, None)
         arguments = [self._file(runbook), "-i", self._inventory(place, dead), "-e", json.dumps(given), *options]

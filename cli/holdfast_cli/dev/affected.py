@@ -38,9 +38,9 @@ AREAS = {
     (f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py"): (
         "upgrade upgrade_pip upgrade_armed upgrade_latest switch restore_region"
     ),
-    f"{APP}/agent {APP}/region roles/witness runbooks/tasks": "auto_drills auto_quiet",
+    f"{APP}/agent {APP}/region roles/witness runbooks/tasks runbooks/_drill_*": "auto_drills auto_quiet",
     (
-        f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml"
+        f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/_drill_* runbooks/open_region.yml"
     ): "failover second_faults switchover",
     (
         f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback {LIB}/runbook *drill*.py"
@@ -89,7 +89,10 @@ AREAS = {
     f"{LIB}/derived": "install cloud monitoring rotate_certificates",
     f"{LIB}/restore": "restore_node restore_region recover",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
-    f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/tasks": "aborted_drills",
+    (
+        f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/_drill_* "
+        "runbooks/tasks"
+    ): "aborted_drills",
     f"{APP}/repair {APP}/nodes/trust.py {APP}/nodes/lua/verify_* {APP}/cp/damage.py": "bad_disk",
     f"{APP}/nodes/joins.py {APP}/nodes/voting.py {APP}/repair/heal.py runbooks/replace_host.yml": "old_host",
     "roles/acme": "acme",

@@ -184,6 +184,11 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             declared = None if self.declared is None else declaration.parse(self.declared)
         except ValueError as mistake:
             self._refuse(f"{path.name}: {mistake}. See docs/runbook-engine.md.")
+        if path.name.startswith("_") and declared is None:  # it could inject a drill's fault without a lock or rollback
+            self._refuse(
+                f"{path.name} is only a part of a runbook. Run the runbook that imports it; "
+                "`holdfast-deploy run --help` lists them."
+            )
         if path.name != cleanup.PLAYBOOK:
             if refusal := arguments.refusal(sys.argv, given, path, declared):
                 self._refuse(refusal)

@@ -54,6 +54,11 @@ def verdict(place) -> dict:
     return item
 
 
+def test_imported_plays_need_no_row_in_the_incident_table():
+    item = checklist.runbooks_item(str(ROOT / "runbooks"), {"rc": 0})
+    assert item["passed"], item["evidence"]
+
+
 @pytest.mark.long
 def test_the_shipped_runbooks_pass_and_a_broken_one_fails(tmp_path):
     shutil.copytree(ROOT / "runbooks", tmp_path / "runbooks")

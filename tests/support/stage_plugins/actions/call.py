@@ -14,7 +14,7 @@ class ActionModule(ActionBase):
         if host in task_vars["dead"] or task_vars.get("lost_at") == [entry, host]:
             raise AnsibleConnectionFailure(f"{host} does not answer")
         file, _, line = self._task.play.get_path().rpartition(":")
-        call, undoes = f"{line}|{entry}|{host}", file.endswith("put_back.yml")
+        call, undoes = f"{Path(file).name}:{line}|{entry}|{host}", file.endswith("put_back.yml")
         with Path(task_vars["stage_directory"], "undone" if undoes else "called").open("a") as called:
             called.write(call + "\n")
         if number := task_vars.get("signals", {}).get(entry):
