@@ -158,6 +158,18 @@ def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: 
     assert [by_class(lines, mode)["conflict"] & {"long-ago"} for mode in ("cp", "ap")] == [{"long-ago"}] * 2
 
 
+def test_a_replay_with_drills_counts_the_applications_keys_apart(regions: Regions, tmp_path: Path) -> None:
+    cp, ap = lose(regions)
+    out = tmp_path / "lost.jsonl"
+    compare(regions.west, out)
+    for key in ("over", "__drill:r:z:w1"):
+        assert cp.write(key, "by a client").status == 200
+    _, result, stderr = replay(out, "--drills", cp=cp, ap=ap)
+    assert (result["replayed"], result["changed"]) == (11, 2), stderr
+    own = result["applications"]
+    assert (own["replayed"], own["changed"], own["changed_keys"], own["left"]) == (10, 1, ["over"], result["left"])
+
+
 def test_replay_skips_and_reports_keys_changed_since_the_comparison(regions: Regions, tmp_path: Path) -> None:
     cp, ap = lose(regions)
     out = tmp_path / "lost.jsonl"

@@ -46,11 +46,33 @@ def test_an_older_record_has_a_loss_window_only_if_no_write_was_lost_after_the_f
     assert ("holdfast_drill_loss_window_seconds{" in textfile(runs(tmp_path))) == (not after)
 
 
-@pytest.mark.parametrize("counts", [{"found": 31, "drill": 30, "recovered": 24, "left": 7, "conflict": 6}, {}])
-def test_the_headline_counts_recovered_writes(tmp_path: Path, counts: dict[str, int]) -> None:
+ONLY_DRILLS = {"found": 177, "drill": 177, "recovered": 0, "left": 177, "conflict": 152}
+MIXED = {"found": 39, "drill": 30, "recovered": 24, "left": 15, "conflict": 11}
+
+
+@pytest.mark.parametrize(
+    ("counts", "numbers"),
+    [
+        ({}, []),
+        (ONLY_DRILLS | {"application_recovered": 0, "application_conflict": 0}, []),
+        (MIXED | {"application_recovered": 5, "application_conflict": 3}, [5, 9, 4, 3, 19]),
+        pytest.param(ONLY_DRILLS, [], id="older, only drills"),
+        pytest.param(MIXED | {"drill": 0}, [24, 39, 15, 11], id="older, only applications"),
+        pytest.param(MIXED, [9, 30, 24, 15, 11], id="older, both"),
+        pytest.param({"found": 3, "drill": "x"}, [], id="damaged"),
+    ],
+)
+def test_the_headline_counts_the_applications_recovered_writes(
+    tmp_path: Path, counts: dict[str, int], numbers: list[int]
+) -> None:
     run_report(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": counts}), good()))
     shown = "".join(re.findall(r'id="unreplicated">([^<]*)', (tmp_path / "report.html").read_text()))
-    assert [int(number) for number in re.findall(r"\d+", shown)] == [*counts.values()]
+    assert [int(number) for number in re.findall(r"\d+", shown)] == numbers
+
+
+def test_no_part_of_the_report_counts_a_drills_overwritten_keys(tmp_path: Path) -> None:
+    run_report(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": ONLY_DRILLS}), good()))
+    assert not re.findall(r">(177|152)<", (tmp_path / "report.html").read_text())
 
 
 def test_an_overwritten_write_counts_as_lost_only_between_lost_writes() -> None:

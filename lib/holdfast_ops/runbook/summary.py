@@ -1,8 +1,8 @@
 """The result of a runbook, from its record.json: printed at the end of every run, and by `bin/lab drill`."""
 
-from collections.abc import Mapping
 from pathlib import Path
 
+from holdfast.evidence import unreplicated
 from holdfast.evidence.record_json import RunRecord
 
 Row = tuple[str, str]
@@ -29,7 +29,7 @@ def rows(record: RunRecord, directory: Path) -> list[Row]:
     if record["lost_acked_writes"] is not None:
         found.append(("Lost writes", str(record.get("lost_acked_total") or int(record["lost_acked_writes"]) + after)))
     if counts := facts.get("unreplicated_writes"):
-        found.append(("Recovered", _recovered(counts)))
+        found.append(("Recovered", unreplicated.describe(counts)))
     if hosts := facts.get("unreachable_hosts"):
         found.append(("Unreachable", ", ".join(hosts)))
     if (directory / "report.html").exists():
@@ -38,16 +38,6 @@ def rows(record: RunRecord, directory: Path) -> list[Row]:
     if others := [path.name for path in sorted(directory.iterdir()) if not any(map(path.match, UNLISTED))]:
         found.append(("Other files", ", ".join(others)))
     return found
-
-
-def _recovered(counts: Mapping[str, int]) -> str:
-    if not counts["found"]:
-        return "no unreplicated writes found"
-    drills = f" ({counts['drill']} from drills)" if counts["drill"] else ""
-    left = (
-        f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
-    )
-    return f"{counts['recovered']} of {counts['found']} possibly unreplicated writes{drills}{left}"
 
 
 def text(table: list[Row]) -> str:

@@ -12,12 +12,13 @@ from tests.support.runs import Runs
 from tests.support.stubs import Reply, Stub
 
 EXPORT = [
-    {"class": "safe"},
-    *[{"class": "safe", "drill": True}] * 6,
+    *[{"class": "safe"}] * 3,
+    *[{"class": "safe", "drill": True}] * 4,
     {"class": "conflict"},
-    {"found": {"cp": {"safe": 1, "conflict": 1}}},
+    {"found": {"cp": {"safe": 3, "conflict": 1}}},
 ]
 REPLAYED = {"replayed": 4, "already": 1, "changed": 2, "changed_keys": ["a\u202e", "{{ b }}"], "left": {"conflict": 1}}
+REPLAYED["applications"] = REPLAYED | {"replayed": 1, "already": 0}
 RUNBOOK = """
 - name: 1 Open
   hosts: one:two
@@ -60,7 +61,8 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
     }
     code, output = runs.run("-e", json.dumps(given))
     assert (code == 0) == passes, output
-    counts = {"found": 8, "drill": 6, "recovered": recovered, "left": 8 - recovered, "conflict": conflict}
+    counts = {"found": 8, "drill": 4, "recovered": recovered, "left": 8 - recovered, "conflict": conflict}
+    counts |= {"application_recovered": int(replay == "safe"), "application_conflict": conflict}
     assert runs.records()[0]["facts"]["unreplicated_writes"] == counts
-    assert re.search(rf"Recovered: +{recovered}\D+8\b", output), output
+    assert re.search(rf"Recovered: +{counts['application_recovered']}\D+4\b", output), output
     assert not passes or ('"replayed"' not in output and "\u202e" not in output)

@@ -12,6 +12,7 @@ from .markup import Child, Html, join, page, tag
 from .measure import Measurement
 from .style import STYLE
 from .timeline import graphs
+from .unreplicated import describe
 
 MEANING = {
     "rto_seconds": "Recovery time: the longest any client went without a durable write after the fault.",
@@ -104,14 +105,7 @@ def _recovered(drill: Drill) -> Html | None:
     counts = drill.unreplicated
     if not counts:
         return None
-    text = "The returning region had no unreplicated writes."
-    if counts.get("found"):
-        text = (
-            f"Possibly unreplicated writes in the returning region: {count(counts['found'])} found "
-            f"({count(counts.get('drill'))} from drills), {count(counts.get('recovered'))} recovered, "
-            f"{count(counts.get('left'))} left ({count(counts.get('conflict'))} in conflict with newer writes)."
-        )
-    return tag("p", text, id="unreplicated")
+    return tag("p", f"Recovered: {describe(counts)}.", id="unreplicated")
 
 
 def _cards(drill: Drill, measurement: Measurement) -> Html | None:

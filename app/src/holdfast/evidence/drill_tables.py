@@ -153,7 +153,10 @@ def phases(drill: Drill) -> Html | None:
 
 
 def facts(drill: Drill) -> Html | None:
-    rows = [[name, value] for name, value in flatten(drill.raw.get("facts"))]
+    # The headline gives the unreplicated writes. The record's totals include a drill's own keys, and look like a loss.
+    rows = [
+        [name, value] for name, value in flatten(drill.raw.get("facts")) if not name.startswith("unreplicated_writes.")
+    ]
     if not rows:
         return None
     left = len(rows) - MAX_FACTS

@@ -115,6 +115,9 @@ class _Tally:
             named.append(line["key"])
         self.why = self.why or reason
 
+    def fields(self) -> dict[str, Any]:
+        return {**self.counts, "left": self.left} | {f"{end}_keys": keys for end, keys in self.keys.items()}
+
 
 class Replay:
     def __init__(self, path: Path, summary: dict[str, Any], arguments: Namespace, targets: tuple[Target, ...]) -> None:
@@ -128,6 +131,7 @@ class Replay:
         self._interval, self._next = 1 / arguments.rate, 0.0
         self._stores: dict[str, EdgeStore] = {}
         self._tally = _Tally()
+        self._applications = _Tally()  # the same, without drills' keys
 
     async def run(self) -> int:
         access = self._access
@@ -160,8 +164,9 @@ class Replay:
             sys.stderr.write(f"holdfast region: {stopped}; stopped\n")
         elif failed:
             sys.stderr.write(f"holdfast region: {failed} could not be written ({tally.why}); run this again\n")
-        shown = {"result": code.name.lower(), **tally.counts, "left": tally.left}
-        shown |= {f"{end}_keys": keys for end, keys in tally.keys.items()} | ({"why": stopped} if stopped else {})
+        shown = {"result": code.name.lower(), **tally.fields()} | ({"why": stopped} if stopped else {})
+        if self._drills:
+            shown["applications"] = self._applications.fields()
         sys.stdout.write(json.dumps(shown) + "\n")
         return int(code)
 
@@ -172,16 +177,22 @@ class Replay:
             if wanted and line["face"] in self._stores and (self._drills or not line.get("drill")):
                 yield line
             else:
-                self._tally.left[line["class"]] += 1
+                for tally in self._tallies(line):
+                    tally.left[line["class"]] += 1
+
+    def _tallies(self, line: dict[str, Any]) -> list[_Tally]:
+        return [self._tally] if line.get("drill") else [self._tally, self._applications]
 
     async def _work(self, lines: Iterator[dict[str, Any]]) -> None:
         for line in lines:
             try:
-                self._tally.add(await self._replay_line(line), line)
+                end, reason = await self._replay_line(line), ""
             except (Refused, NoResponse, _Failed) as error:
-                self._tally.add(End.FAILED, line, str(error))
+                end, reason = End.FAILED, str(error)
             except UnicodeEncodeError:
-                self._tally.add(End.FAILED, line, "not valid UTF-8")
+                end, reason = End.FAILED, "not valid UTF-8"
+            for tally in self._tallies(line):
+                tally.add(end, line, reason)
 
     async def _replay_line(self, line: dict[str, Any]) -> End:
         await self._pace()
