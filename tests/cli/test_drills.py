@@ -310,6 +310,15 @@ def test_the_wrong_active_region_after_a_drill_stops_the_series(lab, runbook, re
     assert f"run {runbook} -e to={region}" in problem.value.fix and problem.value.fix.endswith(ending)
 
 
+@pytest.mark.parametrize(("runbook", "suggested"), [("dr_failover", []), ("dr_failback", ["dr_failback -e to=west"])])
+def test_a_refused_drill_suggests_no_real_failover(lab, runbook, suggested):
+    refused = record(runbook, verdict="failed", rto_seconds=None, phases=[{"number": 1}], arguments={"to": "west"})
+    refused |= {"drill": True, "fault": None, "ended": "2026-03-01T10:00:00Z"}
+    with pytest.raises(Problem) as problem:
+        lab_drill.expect(hosts.read_inventory(), "west", lab_drill.Run(Path("x"), refused))
+    assert re.findall(r"dr_\w+ -e to=\w+", problem.value.fix) == suggested
+
+
 REPLICA = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seconds": 0.4}
 
 

@@ -91,12 +91,16 @@ def test_a_refused_drill_neither_silences_nor_breaks_anything(drill, fault, obst
     done = drill(fault, **obstacle)
     assert (done.code, done.records[0]["fault"], done.undone, done.unlocked) == (2, None, [], True), done.output
     assert "monitoring/silence" not in done.steps
+    assert (done.output.partition("Verdict: ")[2].partition(":")[0], done.records[0]["verdict"]) == (
+        "refused",
+        "failed",
+    )
+    assert "probe.jsonl" not in done.output
 
 
-def test_the_plays_of_a_drill_do_not_run_without_their_runbook(stage, ssh):
-    given = {"to": "west", "confirm": "west", "drill": True, "fault": "partition", "drills_allowed": True}
-    done = stage.run("_drill_start", ansible_port=ssh, **given)
-    assert (done.code, done.called) == (2, []), done.output
+def test_the_plays_of_a_drill_do_not_run_without_their_runbook(stage):
+    done = stage.run("_drill_start", drill=True)
+    assert done.code == 2 and "PLAY [" not in done.output, done.output
 
 
 @pytest.mark.parametrize(

@@ -162,6 +162,7 @@ def test_the_drill_is_refused_while_another_zone_is_down(sites):
     assert (code, record["failed_phase"], record["fault"]) == (2, "phase 2 Preflight", None) and "db_g3" in output, (
         output
     )
+    assert "probe.jsonl" not in output
 
 
 def test_a_drill_that_ansible_runner_cancels_brings_the_zone_back(sites, tmp_path):

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from holdfast.evidence.record_json import RunRecord
+from holdfast.evidence.unstarted import unstarted
 from holdfast_ops import paths
 from holdfast_ops.environment import ansible
 from holdfast_ops.errors import Problem, last_lines
@@ -90,6 +91,7 @@ def lose_zone(zone: str) -> int:
             run = _run(
                 report, "zone_drill", {"drill_zone": zone, "confirm": zone}, step.echo, f"{LAB} drill --zone {zone}"
             )
+            _require_started(run)
             step.note = run.record["verdict"]
     except Problem as problem:
         report.fail(problem)
@@ -193,8 +195,19 @@ def _run(report: Report, name: str, arguments: dict[str, object], show: Callable
     return run
 
 
+def _require_started(run: Run) -> None:
+    """Stop if the drill did not start. The lab is then as it was, and needs no repair."""
+    if word := unstarted(run.record):
+        name = run.record["runbook"]
+        again = "run the same command again"
+        if name == "dr_failback":  # a new round would start from the other region
+            again = f"{DEPLOY} run {name} -e to={run.record['arguments']['to']} -e reason=lab-repair -e replay=none"
+        raise Problem(f"the {name} drill was {word}; the log ends with the cause", f"fix that, then {again}")
+
+
 def expect(lab: hosts.Lab, region: str, run: Run) -> None:
     """Stop unless the drill made `region` the active one."""
+    _require_started(run)
     if (active := serving(lab)) != region:
         # The suggested command omits drill=true, because a drill's client needs a region that is serving.
         fix = f"{DEPLOY} run {run.record['runbook']} -e to={region} -e reason=lab-repair"

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from holdfast.evidence import unreplicated
 from holdfast.evidence.record_json import RunRecord
+from holdfast.evidence.unstarted import EXPLANATION, unstarted
 
 Row = tuple[str, str]
 #: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads
@@ -14,9 +15,7 @@ UNLISTED = ("record.json", "report.html", "probe.*", ".guardian", "group_vars", 
 def rows(record: RunRecord, directory: Path) -> list[Row]:
     """The verdict, what was measured, and what the run wrote into `directory`."""
     facts = record["facts"]
-    found = [
-        ("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))
-    ]
+    found = [("Verdict", _verdict(record))]
     # Older records have no loss window, and their rpo_seconds leaves out writes lost after the fault.
     window, after = record.get("loss_window_seconds"), record.get("lost_acked_after_fault") or 0
     for label, name, seconds, bound in (
@@ -38,6 +37,13 @@ def rows(record: RunRecord, directory: Path) -> list[Row]:
     if others := [path.name for path in sorted(directory.iterdir()) if not any(map(path.match, UNLISTED))]:
         found.append(("Other files", ", ".join(others)))
     return found
+
+
+def _verdict(record: RunRecord) -> str:
+    reasons = record.get("reasons", [])
+    if word := unstarted(record):  # the first reason names the failed task, which the row Cause explains
+        return "\n".join([f"{word}: {EXPLANATION}", *reasons[1:]])
+    return "\n".join(filter(None, [record["verdict"], record["facts"].get("outcome"), *reasons]))
 
 
 def text(table: list[Row]) -> str:

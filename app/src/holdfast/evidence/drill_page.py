@@ -25,12 +25,15 @@ MEANING = {
 VERDICTS = {
     "passed": ("passed", "✓ Passed"),
     "failed": ("failed", "✗ Failed"),
+    "refused": ("refused", "◼ Refused"),
     "interrupted": ("interrupted", "◼ Interrupted"),
     "unmeasured": ("unmeasured", "? Failed: not measured"),
 }
 
 
 def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> str:
+    if evaluation.unstarted and evaluation.exit_code == NOT_MEASURED:  # otherwise the baseline found a violation
+        measurement = None
     kind = "Drill" if drill.drill else "Run"
     head = f"{drill.runbook} {kind.lower()}, {day(drill.started)}"
     body: list[Child] = [
@@ -49,7 +52,7 @@ def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evalua
 
 
 def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> Html:
-    shown = evaluation.verdict
+    shown = evaluation.unstarted or evaluation.verdict
     if shown == "failed" and evaluation.exit_code == NOT_MEASURED and drill.run_verdict == "passed":
         shown = "unmeasured"
     class_, words = VERDICTS[shown]
@@ -57,7 +60,7 @@ def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluati
         "section",
         tag("strong", words, id="verdict"),
         tag("ul", [tag("li", reason) for reason in evaluation.reasons]) if evaluation.reasons else None,
-        tag("p", _summary(measurement)),
+        None if evaluation.unstarted else tag("p", _summary(measurement)),
         _link_note(drill, measurement),
         _zone_note(measurement),
         _recovered(drill),

@@ -11,6 +11,7 @@ from .drill import LIMITS, LOSS_COUNTS, Drill
 from .formatting import duration
 from .measure import Measurement, ModeResult
 from .record_json import RunRecord
+from .unstarted import EXPLANATION, unstarted
 
 PASSED, FAILED, NOT_MEASURED = 0, 3, 4
 NAMES = {
@@ -29,12 +30,14 @@ class Evaluation:
 
     ``reasons``: why the run did not pass, most important first. ``measured`` is False without valid timings.
     ``exit_code`` is NOT_MEASURED only if the log also proves no forbidden loss and no violation.
+    ``unstarted`` is the word to display for a drill that stopped before its fault.
     """
 
     verdict: str
     measured: bool
     reasons: list[str]
     exit_code: int
+    unstarted: str | None = None
 
 
 def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
@@ -53,8 +56,10 @@ def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
     findings = _losses(drill, measurement) + _violations(drill, measurement)
     findings += _coordination(drill, measurement.lock_and_counter) + _missed(drill, measurement)
     if not measurement.measured:
-        problems = [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
         code = FAILED if findings else NOT_MEASURED
+        if reasons and (word := unstarted(drill.raw)):
+            return Evaluation(_not_passed(drill), False, [f"{EXPLANATION}: {reasons[0]}", *findings], code, word)
+        problems = [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
         return Evaluation(_not_passed(drill), False, reasons + findings + problems, code)
     reasons += _outages(measurement) + findings
     verdict = _not_passed(drill) if reasons else "passed"

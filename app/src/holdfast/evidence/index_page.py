@@ -10,6 +10,7 @@ from .history import Run
 from .markup import Child, Html, join, page, table, tag
 from .style import STYLE
 from .trend import Point, trend
+from .unstarted import unstarted
 
 HEAD = ["Run", "Started", "Verdict", "RTO", "RPO", "Lost writes", "Note"]
 TITLE = "Drill and runbook history"
@@ -50,7 +51,9 @@ def _row(run: Run) -> list[Child]:
         name = tag("a", drill.runbook, href=f"{quote(run.name)}/{PAGE}")
     verdict = drill.shown_verdict
     status = badge(verdict, SIGNS[verdict])
-    if drill.drill and not drill.measured:
+    if word := unstarted(drill.raw):
+        status = badge(word, f"◼ {word}")
+    elif drill.drill and not drill.measured:
         status = badge("unmeasured", "? not measured" if drill.evaluated else "? not evaluated")
     return [
         name,

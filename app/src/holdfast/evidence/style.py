@@ -25,7 +25,7 @@ a{color:var(--link)}
 .verdict li,.verdict p{overflow-wrap:anywhere;color:var(--ink)}
 .passed{color:var(--good);background:var(--good-back);border-color:var(--good)}
 .failed{color:var(--bad);background:var(--bad-back);border-color:var(--bad)}
-.unmeasured,.interrupted,.broken{color:var(--none);background:var(--none-back);border-color:var(--none)}
+.unmeasured,.refused,.interrupted,.broken{color:var(--none);background:var(--none-back);border-color:var(--none)}
 .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,10.4rem),1fr));gap:.8rem}
 .card{background:var(--card);border:1px solid var(--rule);border-radius:10px;padding:.8rem 1rem;min-width:0}
 .card h3{margin:0;font-size:.95rem}
