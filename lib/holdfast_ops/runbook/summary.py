@@ -1,9 +1,10 @@
 """The result of a runbook, from its record.json: printed at the end of every run, and by `bin/lab drill`."""
 
-from collections.abc import Mapping
 from pathlib import Path
 
+from holdfast.evidence import unreplicated
 from holdfast.evidence.record_json import RunRecord
+from holdfast.evidence.unstarted import EXPLANATION, unstarted
 
 Row = tuple[str, str]
 #: Files in a run's directory that the summary's file list omits: they have a row of their own, or only the report reads
@@ -14,9 +15,7 @@ UNLISTED = ("record.json", "report.html", "probe.*", ".guardian", "group_vars", 
 def rows(record: RunRecord, directory: Path) -> list[Row]:
     """The verdict, what was measured, and what the run wrote into `directory`."""
     facts = record["facts"]
-    found = [
-        ("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))
-    ]
+    found = [("Verdict", _verdict(record))]
     # Older records have no loss window, and their rpo_seconds leaves out writes lost after the fault.
     window, after = record.get("loss_window_seconds"), record.get("lost_acked_after_fault") or 0
     for label, name, seconds, bound in (
@@ -29,7 +28,7 @@ def rows(record: RunRecord, directory: Path) -> list[Row]:
     if record["lost_acked_writes"] is not None:
         found.append(("Lost writes", str(record.get("lost_acked_total") or int(record["lost_acked_writes"]) + after)))
     if counts := facts.get("unreplicated_writes"):
-        found.append(("Recovered", _recovered(counts)))
+        found.append(("Recovered", unreplicated.describe(counts)))
     if hosts := facts.get("unreachable_hosts"):
         found.append(("Unreachable", ", ".join(hosts)))
     if (directory / "report.html").exists():
@@ -40,14 +39,11 @@ def rows(record: RunRecord, directory: Path) -> list[Row]:
     return found
 
 
-def _recovered(counts: Mapping[str, int]) -> str:
-    if not counts["found"]:
-        return "no unreplicated writes found"
-    drills = f" ({counts['drill']} from drills)" if counts["drill"] else ""
-    left = (
-        f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
-    )
-    return f"{counts['recovered']} of {counts['found']} possibly unreplicated writes{drills}{left}"
+def _verdict(record: RunRecord) -> str:
+    reasons = record.get("reasons", [])
+    if word := unstarted(record):  # the first reason names the failed task, which the row Cause explains
+        return "\n".join([f"{word}: {EXPLANATION}", *reasons[1:]])
+    return "\n".join(filter(None, [record["verdict"], record["facts"].get("outcome"), *reasons]))
 
 
 def text(table: list[Row]) -> str:

@@ -12,6 +12,7 @@ from .markup import Child, Html, join, page, tag
 from .measure import Measurement
 from .style import STYLE
 from .timeline import graphs
+from .unreplicated import describe
 
 MEANING = {
     "rto_seconds": "Recovery time: the longest any client went without a durable write after the fault.",
@@ -24,12 +25,15 @@ MEANING = {
 VERDICTS = {
     "passed": ("passed", "✓ Passed"),
     "failed": ("failed", "✗ Failed"),
+    "refused": ("refused", "◼ Refused"),
     "interrupted": ("interrupted", "◼ Interrupted"),
     "unmeasured": ("unmeasured", "? Failed: not measured"),
 }
 
 
 def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> str:
+    if evaluation.unstarted and evaluation.exit_code == NOT_MEASURED:  # otherwise the baseline found a violation
+        measurement = None
     kind = "Drill" if drill.drill else "Run"
     head = f"{drill.runbook} {kind.lower()}, {day(drill.started)}"
     body: list[Child] = [
@@ -48,7 +52,7 @@ def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evalua
 
 
 def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> Html:
-    shown = evaluation.verdict
+    shown = evaluation.unstarted or evaluation.verdict
     if shown == "failed" and evaluation.exit_code == NOT_MEASURED and drill.run_verdict == "passed":
         shown = "unmeasured"
     class_, words = VERDICTS[shown]
@@ -56,7 +60,7 @@ def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluati
         "section",
         tag("strong", words, id="verdict"),
         tag("ul", [tag("li", reason) for reason in evaluation.reasons]) if evaluation.reasons else None,
-        tag("p", _summary(measurement)),
+        None if evaluation.unstarted else tag("p", _summary(measurement)),
         _link_note(drill, measurement),
         _zone_note(measurement),
         _recovered(drill),
@@ -104,14 +108,7 @@ def _recovered(drill: Drill) -> Html | None:
     counts = drill.unreplicated
     if not counts:
         return None
-    text = "The returning region had no unreplicated writes."
-    if counts.get("found"):
-        text = (
-            f"Possibly unreplicated writes in the returning region: {count(counts['found'])} found "
-            f"({count(counts.get('drill'))} from drills), {count(counts.get('recovered'))} recovered, "
-            f"{count(counts.get('left'))} left ({count(counts.get('conflict'))} in conflict with newer writes)."
-        )
-    return tag("p", text, id="unreplicated")
+    return tag("p", f"Recovered: {describe(counts)}.", id="unreplicated")
 
 
 def _cards(drill: Drill, measurement: Measurement) -> Html | None:
