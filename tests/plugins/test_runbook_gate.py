@@ -130,10 +130,9 @@ def test_a_rollout_stores_the_inventory_and_is_not_rolled_back_if_it_cannot(stag
 
 def test_a_rollback_starts_with_one_zone_of_each_region(stage):
     baseline = stage.clean_run("roll_back")
-    steps = [f"{entry} {host}" for _, entry, host in baseline.called if entry in ("app/main", "app/ready")]
-    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], (
-        baseline.output
-    )
+    steps = {"app/change_version": "change", "app/ready": "wait"}
+    called = [f"{steps[entry]} {host}" for _, entry, host in baseline.called if entry in steps]
+    assert called == ["change a1", "change d1", "wait a1", "wait d1", "change b1", "wait b1"], baseline.output
 
 
 def test_heal_data_asks_for_confirmation_only_if_something_can_be_healed(stage):

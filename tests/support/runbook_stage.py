@@ -55,6 +55,7 @@ ROTATION = plans.rotation("use", ["tokens"])
 #: Facts that the real roles would set.
 ROLE_FACTS: dict[str, Any] = {
     "region_promotion_plan": plans.promotion(),
+    "app_layout": {"variables": {"app_witness": ""}, "secrets_hash": ""},
     "data_format_host_state": {"format": 1},
     "drill_current_values": {"stdout_lines": ["{}"]},
     "drill_missing_credentials": [],

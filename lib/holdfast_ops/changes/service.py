@@ -8,9 +8,12 @@ from holdfast.nodes import switch
 from .risks import Risk, listed
 
 
-class Zone(TypedDict):
+class Endpoints(TypedDict):
     edge_ports: list[int]  # CP, AP
     certificate_names: list[str]
+
+
+class Zone(Endpoints):
     has_standby: bool
     has_witness: bool
 
@@ -26,7 +29,7 @@ class Deployed(Zone):
     rsyslog_files: list[str]  # on a new host
 
 
-def _lost_names(deployed: Deployed, wanted: Zone) -> list[str]:
+def _lost_names(deployed: Endpoints, wanted: Zone) -> list[str]:
     kept = {name.lower() for name in wanted["certificate_names"]}
     return [name.removeprefix("DNS:") for name in deployed["certificate_names"] if name.lower() not in kept]
 
@@ -74,7 +77,7 @@ def risks(deployed: Deployed, wanted: Zone | None, all_hosts: Sequence[Deployed]
     return found
 
 
-def deployed_values(deployed: Deployed, wanted: Wanted) -> dict[str, object]:
+def deployed_values(deployed: Endpoints, wanted: Wanted) -> dict[str, object]:
     """The deployed ports and domain, by variable, where the inventory has others."""
     if not wanted:  # the host is no longer a zone
         return {}

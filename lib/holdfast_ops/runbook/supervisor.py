@@ -154,8 +154,12 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             "operator": operator,
             "pid": os.getpid(),
             "gate": True,
+            "given": sorted(given),
+            "attended": prompt.is_attended(),
+            "emergency": self.properties["emergency"],
+            "applies_inventory": self.properties["applies_inventory"],
+            "needs_current_checkout": self.properties["needs_current_checkout"],
         }
-        self.run |= {"given": sorted(given), "attended": prompt.is_attended(), **self.properties}
         self.locks = locks.Locks(self.run["name"], self._start_module)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
@@ -184,7 +188,7 @@ class Supervisor(CallbackBase):  # type: ignore[misc]  # Ansible is untyped
             declared = None if self.declared is None else declaration.parse(self.declared)
         except ValueError as mistake:
             self._refuse(f"{path.name}: {mistake}. See docs/runbook-engine.md.")
-        if path.name.startswith("_") and declared is None:  # it could inject a drill's fault without a lock or rollback
+        if path.name.startswith("_drill_"):  # it could inject a drill's fault without a lock or rollback
             self._refuse(
                 f"{path.name} is only a part of a runbook. Run the runbook that imports it; "
                 "`holdfast-deploy run --help` lists them."

@@ -230,11 +230,11 @@ def test_site_repairs_every_change_and_one_alert_names_the_host(lab):
 
 
 def test_site_fails_if_it_leaves_a_zone_that_does_not_serve(lab, others_unharmed):
-    on(FIRST, "iptables -I DOCKER-USER -j DROP")
+    on(FIRST, "iptables -I FORWARD -j DROP")
     try:
         done = play("playbooks/site.yml", "--tags=inspection", variables={"safeguards_wait_seconds": 10})
     finally:
-        on(FIRST, "iptables -D DOCKER-USER -j DROP")
+        on(FIRST, "iptables -D FORWARD -j DROP")
     assert stopped(done)[0] == [FIRST]
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.holdfast_host import edge_ports, guard, output, text
-from ansible.module_utils.holdfast_zone import STEPS
+from ansible.module_utils.holdfast_zone import STEPS, certificate_names
 
 ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "str", "required": True},  # the host's nodes
@@ -35,11 +35,10 @@ def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     exists, settings = Path("/etc/holdfast/tls").is_dir(), text("/opt/holdfast/app.yaml")
     guards = [fields for fields in map(guard, module.params["nodes"]) if fields]
-    names = output("openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", "/etc/holdfast/tls/edge/tls.crt")
     deployed = {
         "exists": exists,
         "edge_ports": edge_ports(),
-        "certificate_names": re.findall(r"DNS:[^,\s]+", names),
+        "certificate_names": certificate_names(),
         "has_standby": " PEER_NODES: " in settings,
         "has_witness": " WITNESS: " in settings,
         "switches": [fields.get("failover", "") for fields in guards],

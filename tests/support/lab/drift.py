@@ -16,7 +16,7 @@ CHANGES = {
     "units holdfast-backup@db_g3.timer": "systemctl stop holdfast-backup@db_g3.timer",
     "units nftables.service": "systemctl unmask nftables && systemctl enable nftables",
     "firewall rules": "nft insert rule inet holdfast arriving tcp dport 6379 accept",
-    "docker rules": "iptables -t nat -F",
+    "docker rules": "iptables -t nat -F DOCKER",
     "kernel net.ipv4.ip_forward": "sysctl -w net.ipv4.ip_forward=0",
     "kernel net.ipv4.ip_nonlocal_bind": "sysctl -w net.ipv4.ip_nonlocal_bind=0",
 }
