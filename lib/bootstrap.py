@@ -1,4 +1,4 @@
-"""Makes this tree's packages importable, in a checkout and in the wheel alike. No other file edits sys.path.
+"""Makes this tree's packages importable, in a checkout and in the wheel alike.
 
 Launchers and Ansible plugins are loaded by path, so each runs this file with `runpy.run_path`. Keep it working on
 Python 3.8.
