@@ -46,7 +46,10 @@ def test_a_shared_fixture_counts_for_each_user_and_the_rest_has_all_that_did_not
 
 def test_the_list_keeps_what_was_not_measured_and_releases_what_became_cheap(tmp_path):
     costly = {"a.py::test_unmeasured", "a.py::test_faster", "b.py::Group::test_skipped"}
-    measured = [costs.Measured("a.py::test_faster[x]", 0.1, True), costs.Measured("b.py::Group::test_skipped", 0, False)]
+    measured = [
+        costs.Measured("a.py::test_faster[x]", 0.1, True),
+        costs.Measured("b.py::Group::test_skipped", 0, False),
+    ]
     measured += [costs.Measured(f"c.py::test_many[{case}]", 0.4, True) for case in range(10)]
     (tmp_path / "list").write_text(costs.as_text(costs.updated(costly, measured)))
     assert costs.listed(tmp_path / "list") == costly - {"a.py::test_faster"} | {"c.py::test_many"}

@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-
 from holdfast_cli.dev.role_variables import is_internal, read_entry_points
 
 from tests.policy.rules import SECRET, Break, rule_tests

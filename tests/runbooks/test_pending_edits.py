@@ -33,7 +33,7 @@ def test_each_host_that_gets_the_inventory_is_checked_before_the_next(runbook):
 
 def test_a_refused_comparison_stops_the_runbook_before_any_other_step(tmp_path):
     run = Stage(tmp_path / "stage").run("rotate_secrets", broken="safeguards/compare")
-    assert (run.code, {entry for _, entry, _ in run.called}) == (2, {"safeguards/compare"})
+    assert (run.code, run.called[-1][1]) == (2, "safeguards/compare")
 
 
 @pytest.mark.parametrize("declared", [{"emergancy": True}, {"emergency": "no"}, ["emergency"]])

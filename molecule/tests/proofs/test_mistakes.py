@@ -174,7 +174,8 @@ def pending(**edit):
 
 
 def test_patching_and_a_rollback_leave_pending_edits_alone(lab):
-    succeeded(play(*APP, variables={"app_max_staleness_ms": 5001}))
+    new_value = 5001 + os.getpid() % 1000  # one that an earlier run has rolled back would be refused
+    succeeded(play(*APP, variables={"app_max_staleness_ms": new_value}))
     edit = {"edge_cp_port": 5443, "public_domain": "kv.exmaple.test", "witness_wanted": False}
     settings = "grep -hE 'WITNESS|NODES|:5001' /opt/holdfast/app.yaml /opt/holdfast/edge.yaml"
     before = on(FIRST, settings)

@@ -304,14 +304,15 @@ class Host:
                 yield Difference("containers", name, f"Container {name} does not exist.")
                 continue
             if container["State"]["Paused"]:
-                yield Difference("containers", f"{name} state", f"Container {name} is paused.", f"docker unpause {name}")
+                fix = f"docker unpause {name}"
+                yield Difference("containers", f"{name} state", f"Container {name} is paused.", fix)
             if not container["NetworkSettings"]["Networks"]:
                 fix = f"docker network connect --alias {name} holdfast_default {name}"
                 yield Difference("containers", f"{name} network", f"Container {name} has no network.", fix)
             # holdfast-drain uses `always` from a shutdown until the end of the next boot.
             if container["HostConfig"]["RestartPolicy"]["Name"] not in ("unless-stopped", "always"):
-                what = f"Container {name} would not start at the next boot."
-                yield Difference("containers", f"{name} restart", what, f"docker update --restart unless-stopped {name}")
+                fix = f"docker update --restart unless-stopped {name}"
+                yield Difference("containers", f"{name} restart", f"Container {name} would not start at boot.", fix)
 
     def durability(self) -> Iterator[Difference]:
         for node in self._nodes():

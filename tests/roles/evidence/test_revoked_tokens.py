@@ -12,7 +12,7 @@ from tests.support.git_clones import commit, git
 from tests.support.loaded_ansible import playbook
 from tests.support.programs import succeeded
 from tests.support.role_modules import load
-from tests.support.runs import REASON, runbook_with, Runs
+from tests.support.runs import REASON, Runs, runbook_with
 
 SITE = "[{hosts: 'one:two', tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}]"
 VAULT = "prod/group_vars/all/vault.yml"

@@ -1,8 +1,8 @@
 """The runbook lock: takeover rules and mutual exclusion."""
 
 import json
-import subprocess
 import os
+import subprocess
 import time
 
 import pytest

@@ -65,7 +65,7 @@ def test_a_live_setting_is_named_and_its_fix_works(inspection, node, setting, va
     redis_cli("config", "set", setting, value)
     [found] = inspect(inspection).differences
     assert (found.subject, found.critical) == (f"db_g1 {setting}", critical)
-    subprocess.run(found.fix, shell=True, check=True)  # noqa: S602 - as an operator would
+    subprocess.run(found.fix, shell=True, check=True)
     assert inspect(inspection) == ([], {})
 
 
