@@ -93,8 +93,8 @@ def stages(arguments: list[str]) -> list[str]:
     `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups.
     """
     if "proofs" not in arguments:
-        named = {"--fast": FAST, "--quick": list(quick.STAGES), "--rest": ALL, "": ALL}
-        return named.get(" ".join(arguments), arguments)
+        options = {"--fast": FAST, "--quick": list(quick.STAGES), "--rest": ALL, "": ALL}
+        return options.get(" ".join(arguments), arguments)
     words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
     if "--changed" in words[words.index("proofs") :]:
         position = words.index("--changed")

@@ -174,7 +174,7 @@ class Node(NamedTuple):
     @staticmethod
     def read(name: str) -> Node:
         commands = f"config get {' '.join([*DURABILITY, *REDIS_SETTINGS])}\nacl list\n"
-        cli = ["docker", "exec", "--interactive", name, "timeout", "3", "redis-cli", "--json"]
+        cli = ["docker", "exec", "--interactive", name, "timeout", "2", "redis-cli", "--json"]
         replies = output(*cli, stdin=commands)
         try:
             live, users = map(json.loads, replies.splitlines())
@@ -356,6 +356,6 @@ def inspect(expected: Expected) -> Inspection:
         try:
             for difference in check(host):
                 found.differences.append(difference)
-        except (Unreadable, OSError) as error:
+        except (Unreadable, OSError, ValueError, KeyError) as error:
             found.unchecked[check.__name__] = str(error)
     return found
