@@ -55,7 +55,7 @@ def node_limits(name: str, container: dict[str, Any]) -> dict[str, Any]:
 def snapshot(nodes: list[str]) -> dict[str, Any]:
     """Differs after anything that a step can change: a container, a limit, or a file that is reloaded."""
     containers = zone_containers()
-    files = sorted(file for service in ("redis", "app", "edge") for file in (CONFIGURATION / service).rglob("*"))
+    files = sorted(file for part in ("redis", "app", "edge", "tls") for file in (CONFIGURATION / part).rglob("*"))
     return {
         "started": {name: container["State"]["StartedAt"] for name, container in containers.items()},
         "limits": {name: node_limits(name, containers[name]) for name in nodes if name in containers},
