@@ -55,7 +55,10 @@
         name: pki
         tasks_from: compare
         rolespec_validate: false
-      when: *compares
+      when:
+        - *compares
+        # Hosts with different CAs do not trust each other, so all must get a new one together.
+        - not pki_accepts_new_ca | default(false) | bool
 
 - name: Select the hosts that must change
   hosts: zones:operations
