@@ -282,12 +282,14 @@ def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addre
 
 def test_configuration_that_gdnsd_rejects_keeps_the_old_records(lab, addresses, tmp_path):
     before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
-    failed = play(
-        tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000, dns_failover_contact="a..b"
-    )
+    failed = play(tmp_path, "main", "lab-dr1", dns_failover_contact="a..b")
     assert failed.returncode == 2
     assert "gdnsd rejects" in failed.stdout
     assert dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
-    assert "1000" not in lab.host("lab-dr1").check_output(
-        "cat /etc/holdfast/dns_failover/state.json /etc/gdnsd/zones/*"
-    )
+    assert "a..b" not in lab.host("lab-dr1").check_output("cat /etc/holdfast/dns_failover/*.zone /etc/gdnsd/zones/*")
+
+
+def test_such_a_pending_edit_does_not_block_a_move(tmp_path):
+    move = {"dns_failover_region": "west", "dns_failover_epoch": 1000}
+    done = play(tmp_path, "check_point", "lab-dr1", dns_failover_contact="a..b", **move)
+    assert done.returncode == 0, done.stdout
