@@ -58,7 +58,7 @@
       when:
         - *compares
         # Hosts with different CAs do not trust each other, so all must get a new one together.
-        - not pki_accepts_new_ca | default(false) | bool
+        - not pki_accepts_new_ca | bool
 
 - name: Select the hosts that must change
   hosts: zones:operations

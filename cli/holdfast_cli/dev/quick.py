@@ -7,7 +7,7 @@ from holdfast_ops import paths
 from holdfast_ops.checkout import git
 
 from . import costs, lint
-from .commands import PYTHON, bounded
+from .commands import bounded, pytest
 
 #: The state of the checkout in which the last quick run passed.
 PASSED_ON = paths.LOGS / "quick.passed"
@@ -85,7 +85,7 @@ def for_gate(commands: list[list[str]], after_quick: bool) -> list[list[str]]:
     if after_quick:
         options.append(f"--except-passed={costs.LAST_QUICK_RUN}")
     return [
-        [*command, *options] if command[:3] == [PYTHON, "-m", "pytest"] else command
+        [*command, *options] if command[: len(pytest())] == pytest() else command
         for command in commands
         if not (after_quick and command in STAGES["ruff and mypy"])
     ]

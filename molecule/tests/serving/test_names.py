@@ -282,7 +282,7 @@ def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addre
 
 def test_configuration_that_gdnsd_rejects_keeps_the_old_records(lab, addresses, tmp_path):
     before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
-    failed = play(tmp_path, "main", "lab-dr1", dns_failover_contact="a..b")
+    failed = play(tmp_path, "main", "lab-dr1", dns_failover_contact="a..b", preflight_passed=True)
     assert failed.returncode == 2
     assert "gdnsd rejects" in failed.stdout
     assert dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
