@@ -14,9 +14,17 @@
   vars:
     __redis_node_starting: "{{ __redis_node_plan.actions | map(attribute='id') }}"
 
-- name: Start the nodes one at a time
+# They have no vote to lose yet.
+- name: Start the new nodes together and wait until they are healthy
+  host_containers:
+    services: "{{ __redis_node_never_started }}"
+    wait: true
+    wait_timeout: "{{ redis_node_start_timeout_seconds | int }}"
+  when: __redis_node_never_started | length > 0
+
+- name: Start the other nodes one at a time
   ansible.builtin.include_tasks: start.yml
-  loop: "{{ redis_node_nodes }}"
+  loop: "{{ redis_node_nodes | rejectattr('name', 'in', __redis_node_never_started) }}"
   loop_control:
     loop_var: node
     label: "{{ node.name }}"

@@ -35,5 +35,9 @@ __redis_node_follow: "{{ lookup('ansible.builtin.file', 'follow.sh') }}"
 # After observe.yml: the host's running primaries. Replicas have no writes of their own.
 __redis_node_writable: "{{ __redis_node_observed.nodes | selectattr('role', 'eq', 'primary') | map(attribute='name') }}"
 
+# After observe.yml: the nodes that have never run on this host.
+__redis_node_never_started: >-
+  {{ __redis_node_observed.nodes | rejectattr('running') | map(attribute='name') | select('in', redis_node_new_nodes) }}
+
 # After observe.yml: the primaries whose inventory address differs from the one that this host's replicas use.
 __redis_node_moved: "{{ __redis_node_observed.nodes | moved_primaries(redis_node_other_region) }}"
