@@ -85,6 +85,7 @@ def test_changes_include_both_sides_of_a_rename_and_uncommitted_files(repository
         ("tests/support/lab/cloud.py", ["acme", "backup"]),
         ("molecule/tests/proofs/test_backup.py", ["backup"]),
         ("README.md", []),
+        (affected.PASSES, []),
     ],
 )
 def test_a_pass_is_outdated_by_any_change_that_could_affect_it(repository, file, outdated):
@@ -92,3 +93,11 @@ def test_a_pass_is_outdated_by_any_change_that_could_affect_it(repository, file,
     (repository / file).parent.mkdir(parents=True, exist_ok=True)
     (repository / file).write_text("edited")
     assert [group for group in before if affected.fingerprint(group, repository) != before[group]] == outdated
+
+
+@pytest.mark.parametrize(("file", "due"), [("roles/acme/old", ["acme"]), ("README.md", []), (affected.PASSES, [])])
+def test_a_group_watches_only_the_files_that_select_it(repository, file, due):
+    before = {group: affected.watched(group, repository) for group in ("acme", "backup")}
+    (repository / file).parent.mkdir(parents=True, exist_ok=True)
+    (repository / file).write_text("edited")
+    assert [group for group in before if affected.watched(group, repository) != before[group]] == due

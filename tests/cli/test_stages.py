@@ -7,7 +7,7 @@ import sys
 
 import pytest
 from holdfast_cli import progress
-from holdfast_cli.dev import affected, programs, proofs, results, tests
+from holdfast_cli.dev import affected, due, programs, proofs, results, tests
 from holdfast_ops import paths
 
 from tests.support import ROOT
@@ -16,6 +16,7 @@ from tests.support import ROOT
 @pytest.fixture(autouse=True)
 def isolated(tmp_path, monkeypatch):
     monkeypatch.setattr(results, "FILE", tmp_path / "results.jsonl")
+    monkeypatch.setattr(due, "FILE", tmp_path / "passed.json")
     monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
     monkeypatch.setattr(programs, "prepare", lambda _report: "there")
 
@@ -134,6 +135,27 @@ def test_resume_repeats_only_groups_that_failed_or_whose_files_changed(tmp_path,
     assert run("--resume") == (0, ["acme", "year"], passed)
     assert run("--resume") == (0, [], passed)
     assert run() == (0, ["edge", "acme", "year"], passed)
+
+
+def test_a_group_is_due_until_it_has_passed_on_the_files_that_it_watches(tmp_path, monkeypatch):
+    watched = dict.fromkeys(proofs.GROUPS, "old")
+    monkeypatch.setattr(affected, "watched", watched.get)
+    for name in proofs.GROUPS:
+        monkeypatch.setitem(tests.STAGES, f"proofs {name}", [["test", "!", "-e", f"{tmp_path}/{name}.broken"]])
+    monkeypatch.setattr(affected, "fingerprint", watched.get)
+    monkeypatch.setattr(results, "current_commit", lambda: "abc")
+    assert due.groups() == list(proofs.GROUPS)
+    assert tests.main(["proofs", "--due"], "") == 0
+    assert tests.stages(["proofs", "--due"]) == []
+    watched["year"] = "new"
+    (tmp_path / "acme.broken").touch()
+    assert tests.main(["proofs", "acme"], "") == 1
+    assert tests.stages(["proofs", "--due"]) == ["proofs year", "proofs acme"]
+
+
+def test_a_merge_conflict_in_the_passes_is_a_usage_error():
+    due.FILE.write_text("<<<<<<< HEAD\n{}\n")
+    assert tests.main(["proofs", "--due", "--list"], "") == 2
 
 
 @pytest.mark.parametrize(

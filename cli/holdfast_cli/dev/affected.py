@@ -8,7 +8,7 @@ import functools
 import hashlib
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from fnmatch import fnmatchcase
 from pathlib import Path
 
@@ -109,6 +109,8 @@ AREAS = {
     "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
     "docs/alerts roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
 }
+#: The last pass of each group. See due.py.
+PASSES = ".config/passed-proofs.json"
 TESTS = re.compile(r"(app/|molecule/)?tests/")
 
 
@@ -190,13 +192,23 @@ def _may_affect(file: str, group: str) -> bool:
     follows.
     """
     own_group_only = file.endswith(".md") or (TESTS.match(file) and Path(file).name.startswith("test_"))
-    return not own_group_only or group in groups_of(file)
+    return file != PASSES and (not own_group_only or group in groups_of(file))
 
 
 def fingerprint(group: str, root: Path = paths.ROOT) -> str:
     """A hash of the group's commands and of every file that could change its result."""
-    digest = hashlib.sha256(repr(GROUPS[group].commands).encode())
+    return _digest(group, root, lambda file: _may_affect(file, group))
+
+
+def watched(group: str, root: Path = paths.ROOT) -> str:
+    """A hash of the group's commands and of the files that select it."""
+    return _digest(group, root, lambda file: group in groups_of(file))
+
+
+def _digest(group: str, root: Path, counts: Callable[[str], bool]) -> str:
+    commands = [[word.removeprefix(str(paths.ROOT)) for word in command] for command in GROUPS[group].commands]
+    digest = hashlib.sha256(repr(commands).encode())
     for file in sorted(_listed(root, "ls-files", "--cached", "--others", "--exclude-standard")):
-        if _may_affect(file, group) and (root / file).is_file():
+        if counts(file) and (root / file).is_file():
             digest.update(os.fsencode(file) + hashlib.sha256((root / file).read_bytes()).digest())
     return digest.hexdigest()

@@ -8,6 +8,8 @@ from typing import NamedTuple
 from holdfast_ops import paths
 from holdfast_ops.checkout import git
 
+from .affected import PASSES
+
 FILE = paths.LOGS / "results.jsonl"
 
 
@@ -18,10 +20,13 @@ class Result(NamedTuple):
     fingerprint: str = ""
     seconds: float = 0
     result: str = "interrupted"
+    watched: str = ""
 
 
 def current_commit() -> str:
-    return (git(paths.ROOT, "describe", "--always", "--dirty", "--exclude=*") or "unknown").strip()
+    commit = (git(paths.ROOT, "rev-parse", "--short", "HEAD") or "unknown").strip()
+    edits = git(paths.ROOT, "diff", "--name-only", "HEAD", "--", f":!{PASSES}")
+    return f"{commit}-dirty" if edits else commit
 
 
 def record(result: Result) -> None:

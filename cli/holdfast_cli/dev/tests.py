@@ -21,7 +21,7 @@ from holdfast_ops.errors import Problem, last_lines
 from .. import playbook
 from ..lab import machine
 from ..progress import Report, Step, answered, explained
-from . import affected, lint, programs, proofs, quick, results
+from . import affected, due, lint, programs, proofs, quick, results
 from .commands import PYTHON, TOOLING, bounded, molecule, pytest, tool
 
 FAILURE_LINE = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # pytest's and Ansible's failure lines
@@ -90,16 +90,18 @@ class CommandResult(NamedTuple):
 def stages(arguments: list[str]) -> list[str]:
     """The stages to run.
 
-    `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups.
+    `proofs` expands to the named groups and those that `--changed [BASE]` or `--due` selects, or else to all groups.
     """
     if "proofs" not in arguments:
         options = {"--fast": FAST, "--quick": list(quick.STAGES), "--rest": ALL, "": ALL}
         return options.get(" ".join(arguments), arguments)
-    words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
+    words, selected = [word for word in arguments if word not in ("--list", "--resume", "--due")], None
     if "--changed" in words[words.index("proofs") :]:
         position = words.index("--changed")
         selected = affected.groups(affected.changed_files("".join(words[position + 1 : position + 2])))
         del words[position : position + 2]
+    if "--due" in arguments:
+        selected = (selected or []) + due.groups()
     words = [proofs.ALIASES.get(word, word) for word in words]
     named = [word for word in words if word in proofs.GROUPS]
     groups = [
@@ -133,7 +135,7 @@ def _main(arguments: list[str]) -> int:
         raise Problem(f"bin/test has no stage or proof group {unknown[0]!r}", fix, code=2)
     earlier = results.latest() if "--resume" in arguments else {}
     reused = [one for name in chosen if (one := earlier.get(name)) and one.result == "passed" and one.fingerprint]
-    reused = [one for one in reused if one.fingerprint == _fingerprint(one.stage)]
+    reused = [one for one in reused if one.fingerprint == _hashed(affected.fingerprint, one.stage)]
     chosen = [name for name in chosen if name not in {one.stage for one in reused}]
     if "--list" in arguments:
         print(proofs.listing([name.removeprefix("proofs ") for name in chosen if name not in ALL]))
@@ -145,7 +147,7 @@ def _main(arguments: list[str]) -> int:
         }
         return _run_stages(commands, reused, prepare)
     else:
-        print(results.table(reused) if reused else "The changed files call for no proof group.")
+        print(results.table(reused) if reused else "No proof group needs to run.")
     return 0
 
 
@@ -163,20 +165,24 @@ def _coverage(arguments: list[str], prepare: Callable[[Report], str]) -> NoRetur
     os.execve(PYTHON, [PYTHON, "-m", "holdfast_cli.dev.branch_coverage", *arguments], env)
 
 
-def _fingerprint(stage: str) -> str:
-    """The hash by which --resume detects changes that affect a proof group.
+def _hashed(digest: Callable[[str], str], stage: str) -> str:
+    """A hash by which later runs detect changes that affect a proof group.
 
     Empty if the result cannot be reused: the stage is not a proof, or this is not a Git checkout.
     """
     with contextlib.suppress(Problem):
-        return affected.fingerprint(stage.removeprefix("proofs ")) if stage.startswith("proofs ") else ""
+        return digest(stage.removeprefix("proofs ")) if stage.startswith("proofs ") else ""
     return ""
 
 
 @contextlib.contextmanager
 def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
     result = results.Result(
-        stage, results.current_commit(), time.strftime("%F %H:%M", time.gmtime()), _fingerprint(stage)
+        stage,
+        results.current_commit(),
+        time.strftime("%F %H:%M", time.gmtime()),
+        fingerprint=_hashed(affected.fingerprint, stage),
+        watched=_hashed(affected.watched, stage),
     )
     started = time.monotonic()
     try:
@@ -188,6 +194,7 @@ def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
     finally:
         finished.append(result._replace(seconds=round(time.monotonic() - started, 1)))
         results.record(finished[-1])
+        due.record(stage.removeprefix("proofs "), finished[-1])
 
 
 def _run_stages(
