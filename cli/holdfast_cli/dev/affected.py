@@ -111,6 +111,10 @@ AREAS = {
 }
 #: The last pass of each group. See due.py.
 PASSES = ".config/passed-proofs.json"
+#: See figures.py.
+FIGURES, FIGURES_PAGE = ".config/figures.json", "docs/measured.md"
+#: The proofs write these files, which therefore do not count as changes.
+WRITTEN = (PASSES, FIGURES, FIGURES_PAGE)
 TESTS = re.compile(r"(app/|molecule/)?tests/")
 
 
@@ -192,7 +196,7 @@ def _may_affect(file: str, group: str) -> bool:
     follows.
     """
     own_group_only = file.endswith(".md") or (TESTS.match(file) and Path(file).name.startswith("test_"))
-    return file != PASSES and (not own_group_only or group in groups_of(file))
+    return file not in WRITTEN and (not own_group_only or group in groups_of(file))
 
 
 def fingerprint(group: str, root: Path = paths.ROOT) -> str:

@@ -7,6 +7,7 @@ starts from empty hosts. Otherwise OLD deploys one lab that both commits use.
 import argparse
 import filecmp
 import json
+import os
 import sys
 import threading
 import time
@@ -20,6 +21,7 @@ from holdfast_ops.errors import Problem, last_lines
 from ..playbook import COLLECTIONS, playbook_environment
 from ..progress import Report, answered
 from . import benchmark_numbers as numbers
+from . import figures
 
 CLONE = paths.ROOT / ".cache/benchmark"
 ROWS = ("lab", "site", "verify", "setting", "drill")
@@ -40,6 +42,7 @@ def arguments(given: list[str]) -> argparse.Namespace:
     parser.add_argument("--pairs", type=int, default=2, help="turns for each commit (%(default)s)")
     parser.add_argument("--rows", nargs="+", choices=ROWS, default=ROWS, help="what to measure (all)")
     parser.add_argument("--keep", action="store_true", help="leave the lab up, for the next benchmark to use")
+    parser.add_argument("--publish", action="store_true", help="write the results into docs/measured.md")
     args = parser.parse_args(given)
     if args.pairs < 1:
         parser.error("--pairs must be 1 or more")
@@ -165,6 +168,9 @@ def compare(args: argparse.Namespace) -> int:
             for side in (new, old) if pair % 2 else (old, new):  # alternate, in case the machine's speed drifts
                 with report.step(f"Measure {side.commit}"):
                     side.take_turn(args.rows)
+        if args.publish:
+            table = "playbooks_linear" if os.environ.get("ANSIBLE_STRATEGY") == "linear" else "playbooks"
+            figures.publish(table, *numbers.published_rows(old.samples, new.samples, args.old), commit=args.new)
         if not args.keep:
             Run(report, lab("down"))
     except Problem as problem:

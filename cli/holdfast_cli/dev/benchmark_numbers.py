@@ -3,10 +3,11 @@
 import contextlib
 import re
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
+from typing import NamedTuple
 
 BANNER = re.compile(r"(?:TASK|RUNNING HANDLER) \[(.*)\] \*+$|PLAY ")
 OUTSIDE = "(outside tasks)"
@@ -20,6 +21,13 @@ class Samples:
     figures: defaultdict[str, list[float]] = field(default_factory=lambda: defaultdict(list))
     #: By command, the seconds of each task.
     tasks: defaultdict[str, list[dict[str, float]]] = field(default_factory=lambda: defaultdict(list))
+
+
+class Comparison(NamedTuple):
+    name: str
+    old_median: float
+    new_median: float
+    ratios: list[float]  # one for each pair of runs
 
 
 def recap_total(output: str, *columns: str) -> int:
@@ -60,16 +68,31 @@ def memory_mib(pid: int) -> float:
     return kib / 1024
 
 
-def ratios(old: Samples, new: Samples) -> str:
-    """A table of the medians, and of the median ratio within a pair. Runs without a partner are left out."""
-    lines = [f"{'':<32}{'old':>9}{'new':>9}{'ratio':>7}  each pair"]
+def compared(old: Samples, new: Samples) -> Iterator[Comparison]:
+    """Runs without a partner are left out."""
     for name, values in old.figures.items():
         if pairs := list(zip(values, new.figures[name], strict=False)):
             before, after = (median(side) for side in zip(*pairs, strict=True))
-            each = [second / first for first, second in pairs]
-            listed = " ".join(f"{ratio:.2f}" for ratio in each)
-            lines.append(f"{name:<32}{before:9.1f}{after:9.1f}{median(each):7.2f}  {listed}")
+            yield Comparison(name, before, after, [second / first for first, second in pairs])
+
+
+def ratios(old: Samples, new: Samples) -> str:
+    """A table of the medians, and of the median ratio within a pair."""
+    lines = [f"{'':<32}{'old':>9}{'new':>9}{'ratio':>7}  each pair"]
+    for name, before, after, each in compared(old, new):
+        listed = " ".join(f"{ratio:.2f}" for ratio in each)
+        lines.append(f"{name:<32}{before:9.1f}{after:9.1f}{median(each):7.2f}  {listed}")
     return "\n".join(lines)
+
+
+def published_rows(old: Samples, new: Samples, old_commit: str) -> Iterator[dict[str, str]]:
+    for name, _, after, each in compared(old, new):
+        yield {
+            "figure": name,
+            "median": f"{after:,.0f}",
+            f"ratio to `{old_commit}`": f"{median(each):.2f}",
+            "pairs": str(len(each)),
+        }
 
 
 def slowest_tasks(runs: list[dict[str, float]]) -> str:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from holdfast_ops import paths
 from holdfast_ops.checkout import git
 
-from .affected import PASSES
+from .affected import WRITTEN
 
 FILE = paths.LOGS / "results.jsonl"
 
@@ -25,7 +25,7 @@ class Result(NamedTuple):
 
 def current_commit() -> str:
     commit = (git(paths.ROOT, "rev-parse", "--short", "HEAD") or "unknown").strip()
-    edits = git(paths.ROOT, "diff", "--name-only", "HEAD", "--", f":!{PASSES}")
+    edits = git(paths.ROOT, "diff", "--name-only", "HEAD", "--", *(f":!{file}" for file in WRITTEN))
     return f"{commit}-dirty" if edits else commit
 
 

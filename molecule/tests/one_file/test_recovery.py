@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 from holdfast_cli.deploy import kit_page
+from holdfast_cli.dev import figures
 from holdfast_ops.lab.inventory import address_prefix
 
 from tests.support import ROOT
@@ -204,6 +205,7 @@ def test_the_service_is_recovered_in_time(user, link):
     user.fetches_the_inventory()
     print(user.run_cli("run", "recover", "-i", "mine", "--accept-host-keys", "-e", f"{REASON} confirm=west"))
     print(f"RTO: {(seconds := time.monotonic() - started):.0f} s")
+    figures.publish("recovery", {"figure": "RTO, from `fetch-inventory` to the runbook's end", "s": f"{seconds:.0f}"})
     assert seconds < RTO_SECONDS
 
 
