@@ -33,7 +33,7 @@
     - "'holdfast-inspect.timer' in inspection_expected.units"
     - not (ansible_check_mode and __inspection_files is changed)
 
-- name: End the alert about what was repaired
+- name: End the alert about what was repaired  # noqa: command-instead-of-module
   ansible.builtin.command: systemctl start holdfast-inspect.service
   changed_when: false
   when:
