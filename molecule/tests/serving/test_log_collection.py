@@ -6,6 +6,7 @@ import uuid
 
 import pytest
 
+from tests.support.lab.clients import serving_zone
 from tests.support.waiting import wait_on_lab
 
 SETTINGS = "/etc/holdfast/logs/send/settings.json"
@@ -34,7 +35,10 @@ def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
     monitor.check_output("systemctl stop holdfast-logs-collect")
     try:
         url = f"https://{place['address']}:5001/write/collected-{uuid.uuid4()}"
-        version = lab.client().post(url, data="value", timeout=5).json()["version"]
+        # After an earlier test's fault, the edge may still hand requests over, and another host would log the write.
+        written = lab.client().post(url, data="value", headers={"X-Holdfast-Handover": "no"}, timeout=5)
+        assert serving_zone(written) == place["zone"]
+        version = written.json()["version"]
         wait_on_lab(
             "the audit entry",
             lambda: [version] if version in lab.host(name).file("/var/log/holdfast/audit.jsonl").content_string else [],
