@@ -29,13 +29,12 @@ CLAIMS = {
     "a switchover loses no write": "test_switchover.py::test_the_switchover_waits_for_all_workers_and_loses_no_write",
     "a backup restores": "test_backup.py::test_a_restore_between_two_writes_has_only_the_first",
 }
-#: Run at a tenth of the gate's scale, so the gate repeats them.
+#: With all their seeds: on fewer, the tests fail because the rare faults never take effect.
 SIMULATIONS = (
     "test_cp_simulation.py::test_every_history_is_linearizable_and_every_node_is_repaired",
     "test_ap_simulation.py::test_every_history_converges_and_keeps_the_ap_guarantees",
     "test_lease_simulation.py::test_the_old_region_stops_before_the_new_one_starts",
 )
-SIMULATION_SCALE = ("env", "SIMULATION_SEEDS=200")
 PLUGIN = ("-p", "tests.support.costs")
 RECORDED = (*PLUGIN, f"--record={costs.LAST_QUICK_RUN}")
 CHEAP = ("-m", "not (long or root or alone)", "--cheap", "tests", "app/tests/unit", INTEGRATION)
@@ -43,14 +42,12 @@ CHEAP = ("-m", "not (long or root or alone)", "--cheap", "tests", "app/tests/uni
 STAGES = {
     "ruff and mypy": [command for command in lint.commands() if Path(command[0]).name in ("ruff", "mypy")],
     "cheap tests": [bounded("-n", "3", "--dist", "loadfile", *RECORDED, *CHEAP)],
-    "short simulations": [
-        [*SIMULATION_SCALE, *bounded("-n", "2", *(f"app/tests/simulation/{test}" for test in SIMULATIONS))]
-    ],
+    "short simulations": [bounded("-n", "2", *RECORDED, *(f"app/tests/simulation/{test}" for test in SIMULATIONS))],
     "headline claims": [bounded("-n", "3", *RECORDED, *(f"{INTEGRATION}/{test}" for test in CLAIMS.values()))],
 }
 LEFT_OUT = (
     "Left out: the slower tests in tests/costly.txt, those that need root or other programs, the other linters,\n"
-    "full simulations and the playbooks on the lab. To run them: sudo bin/test --rest"
+    "the other simulations and the playbooks on the lab. To run them: sudo bin/test --rest"
 )
 
 
