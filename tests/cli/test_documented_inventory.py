@@ -5,10 +5,12 @@ import re
 import subprocess
 
 from tests.support import ROOT
+from tests.support.missing_programs import require
 from tests.support.programs import succeeded
 
 
 def test_the_documented_command_writes_the_documented_inventory(tmp_path):
+    require("ssh-keygen")
     page = (ROOT / "docs/deploy.md").read_text()
     [command] = re.findall(r"(?m)^\$ (holdfast-deploy init (?:.*\\\n)*.*)", page)
     [shown] = re.findall(r"(?s)```yaml\n(.*?)```", page)

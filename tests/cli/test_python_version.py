@@ -45,7 +45,7 @@ def test_an_unusable_holdfast_python_leaves_the_virtualenv_alone(report, tmp_pat
     write_program(tmp_path / "python", f"#!/bin/sh\n{script}\n")
     monkeypatch.setenv("HOLDFAST_PYTHON", f"{tmp_path}/python")
     with pytest.raises(progress.Problem, match=f"{tmp_path}/python"):
-        machine.python_environment(report)
+        machine.python_requirements(report)
     assert (paths.VENV / "lib").exists()
 
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import os
 import signal
-import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
+
+from holdfast_client.processes import children
 
 from tests.support.delay_proxy import NetworkPath, Proxies
 from tests.support.service.cluster import App, Cluster
@@ -116,9 +117,8 @@ def cut_paths(rig: Rig) -> None:
 def kill_worker(rig: Rig) -> None:
     """Kill an instance's worker, which its master then replaces."""
     app = rig.random.choice(rig.apps)
-    found = subprocess.run(["ps", "-o", "pid=", "--ppid", str(app.process.pid)], capture_output=True, text=True)
-    for pid in found.stdout.split():
-        os.kill(int(pid), signal.SIGKILL)
+    for pid in children(app.process.pid):
+        os.kill(pid, signal.SIGKILL)
 
 
 FAULTS: tuple[Callable[[Rig], None], ...] = (kill_node, pause_node, cut_paths, kill_worker)

@@ -129,7 +129,7 @@ def test_secret_files_load_the_same_regardless_of_encoding_and_whitespace(
 
 def test_invalid_token_json_is_reported_with_its_line_number() -> None:
     with pytest.raises(SettingsError, match=r"JSON \(line 2: "):
-        settings.parse_tokens('[{"name": "ops",\n}]')
+        settings.parse_tokens('[{"name": "ops",\n"role" "admin"}]')
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ from holdfast_ops.hosts.updates import upkeep_chosen
 
 from tests.support import ROOT
 from tests.support.local_servers import http_server
+from tests.support.missing_programs import unavailable
 from tests.support.plays import entry_point, run_play
 from tests.support.role_modules import load
 from tests.support.stubs import Stub
@@ -76,7 +77,10 @@ def test_an_upgraded_running_host_program_requires_a_reboot(tmp_path, where, fil
     check = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
     script = [Path(__file__).with_name("upgrade_program.sh"), where, file]
     (tmp_path / "proc").symlink_to("/proc")
-    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", *script, sys.executable, "-c", check]
+    unshare = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc"]
+    if subprocess.run([*unshare, "true"], capture_output=True).returncode:
+        unavailable("unshare cannot create namespaces for this user")
+    command = [*unshare, *script, sys.executable, "-c", check]
     env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/module_utils")}
     before, after = subprocess.run(
         command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True
