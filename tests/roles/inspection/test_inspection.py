@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from tests.support import ROOT
 from tests.support.redis_tasks import port_of, running_node
 from tests.support.role_modules import load, load_file
 from tests.support.stubs import Exec, Reply, Stub
@@ -49,6 +50,12 @@ def redis_cli(*command):
 
 def inspect(inspection):
     return inspection.inspect({"units": [], "compose_files": []})
+
+
+def test_nodes_are_deployed_with_the_settings_that_durability_needs(inspection):
+    lines = (ROOT / "roles/redis_node/templates/redis.conf.j2").read_text().splitlines()
+    deployed = dict(line.split(" ", 1) for line in lines if line.split(" ")[0] in inspection.DURABILITY)
+    assert deployed == inspection.DURABILITY
 
 
 @pytest.mark.parametrize(
