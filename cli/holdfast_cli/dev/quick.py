@@ -29,7 +29,7 @@ CLAIMS = {
     "a switchover loses no write": "test_switchover.py::test_the_switchover_waits_for_all_workers_and_loses_no_write",
     "a backup restores": "test_backup.py::test_a_restore_between_two_writes_has_only_the_first",
 }
-#: With all their seeds: on fewer, the tests fail because the rare faults never take effect.
+#: Run with all their seeds. With a tenth, a rare fault may never take effect, which fails the test.
 SIMULATIONS = (
     "test_cp_simulation.py::test_every_history_is_linearizable_and_every_node_is_repaired",
     "test_ap_simulation.py::test_every_history_converges_and_keeps_the_ap_guarantees",
