@@ -1,12 +1,12 @@
 """Fixtures and parameters for the tests on the lab."""
 
 import functools
-import re
 import subprocess
 
 import pytest
 
 from tests.support.lab.access import PORTS, Lab
+from tests.support.lab.ports import open_registry
 
 
 @pytest.fixture(scope="session")
@@ -22,14 +22,8 @@ def lab(ssh_options) -> Lab:
 
 @pytest.fixture(scope="module")
 def registry(lab):
-    """Open the registry's firewall to this machine temporarily, and yield the registry's address and port."""
-    host, address = lab.host("lab-ops1"), lab.hosts["lab-ops1"]["address"]
-    rule = f"ip saddr {address.rpartition('.')[0]}.1 tcp dport 5000 accept"
-    handle = re.search(
-        r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}")
-    )[1]
-    yield address, 5000
-    host.check_output(f"nft delete rule inet holdfast arriving handle {handle}")
+    with open_registry(lab) as address:
+        yield address
 
 
 @functools.cache

@@ -46,7 +46,7 @@ def test_a_file_selects_its_groups(file, groups):
 @pytest.mark.parametrize(
     ("file", "group"),
     [
-        ("app/src/holdfast/repair/membership.py", "change_zones"),
+        ("app/src/holdfast/repair/membership.py", "install"),
         ("roles/redis_node/tasks/promote.yml", "failover"),
         ("tests/support/service/cluster.py", "client"),
         ("tests/support/lab/access.py", "links"),
@@ -95,9 +95,17 @@ def test_a_pass_is_outdated_by_any_change_that_could_affect_it(repository, file,
     assert [group for group in before if affected.fingerprint(group, repository) != before[group]] == outdated
 
 
-@pytest.mark.parametrize(("file", "due"), [("roles/acme/old", ["acme"]), ("README.md", []), (affected.PASSES, [])])
-def test_a_group_watches_only_the_files_that_select_it(repository, file, due):
-    before = {group: affected.watched(group, repository) for group in ("acme", "backup")}
+@pytest.mark.parametrize(
+    ("file", "due"),
+    [
+        ("roles/acme/old", ["acme", "journey"]),
+        ("cli/holdfast_cli/dev/lint.py", []),
+        ("README.md", []),
+        (affected.PASSES, []),
+    ],
+)
+def test_a_group_watches_the_files_that_select_it_and_the_journey_the_whole_product(repository, file, due):
+    before = {group: affected.watched(group, repository) for group in ("acme", "backup", "journey")}
     (repository / file).parent.mkdir(parents=True, exist_ok=True)
     (repository / file).write_text("edited")
     assert [group for group in before if affected.watched(group, repository) != before[group]] == due

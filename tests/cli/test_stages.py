@@ -87,7 +87,8 @@ def test_proof_groups_are_chosen_by_name():
     assert tests.stages(["proofs"]) == everything
     assert tests.stages(["policy", "proofs", "lint"]) == ["policy", *everything, "lint"]
     assert tests.stages(["proofs", "backup", "edge"]) == ["proofs backup", "proofs edge"]
-    assert tests.stages(["proofs", "more_zones", "fewer_zones"]) == ["proofs change_zones"]
+    assert tests.stages(["proofs", "more_zones", "fewer_zones"]) == ["proofs install"]
+    assert set(proofs.ALIASES.values()) <= proofs.GROUPS.keys()
     listed = subprocess.check_output([paths.ROOT / "bin/test", "proofs", "--list"], text=True)
     assert [line.split()[0] for line in listed.splitlines()] == list(proofs.GROUPS)
     assert tests.main(["proofs", "bakup"], "") == 2
@@ -102,7 +103,7 @@ def test_every_test_that_the_default_run_omits_is_in_a_proof_group():
     for file in (
         file for top in ("app/tests", "molecule/tests", "tests") for file in (paths.ROOT / top).rglob("test_*.py")
     ):
-        if file.parent.name in ("proofs", "one_file", "upgrade") or re.search(
+        if file.parent.name in ("proofs", "one_file", "journey") or re.search(
             r"pytest\.mark\.(long|first_is_enough)", file.read_text()
         ):
             assert any(file.is_relative_to(paths.ROOT / word) for word in named), file
@@ -143,8 +144,10 @@ def test_a_group_is_due_until_it_has_passed_on_the_files_that_it_watches(tmp_pat
     for name in proofs.GROUPS:
         monkeypatch.setitem(tests.STAGES, f"proofs {name}", [["test", "!", "-e", f"{tmp_path}/{name}.broken"]])
     monkeypatch.setattr(affected, "fingerprint", watched.get)
-    monkeypatch.setattr(results, "current_commit", lambda: "abc")
+    monkeypatch.setattr(results, "current_commit", lambda: "abc-dirty")
+    assert tests.main(["proofs", "acme"], "") == 0
     assert due.groups() == list(proofs.GROUPS)
+    monkeypatch.setattr(results, "current_commit", lambda: "abc")
     assert tests.main(["proofs", "--due"], "") == 0
     assert tests.stages(["proofs", "--due"]) == []
     watched["year"] = "new"

@@ -17,7 +17,7 @@ from holdfast_ops.checkout import git
 from holdfast_ops.errors import Problem
 
 from .commands import ROLE_SCENARIOS
-from .proofs import GROUPS
+from .proofs import GROUPS, JOURNEY
 
 APP, CLI, LIB = "app/src/holdfast", "cli/holdfast_cli", "lib/holdfast_ops"
 #: Maps path patterns to the proof groups that they affect. A pattern is a file or a directory, and `*` also matches
@@ -36,7 +36,7 @@ AREAS = {
         "roles/firewall"
     ): "zone_loss",
     (f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py"): (
-        "upgrade upgrade_pip upgrade_armed upgrade_latest switch restore_region"
+        "upgrade upgrade_pip upgrade_armed journey switch restore_region"
     ),
     f"{APP}/agent {APP}/region roles/witness runbooks/tasks runbooks/_drill_*": "auto_drills auto_quiet",
     (
@@ -66,7 +66,7 @@ AREAS = {
     ): "versions upgrade_pip",
     (
         f"{APP}/agent {APP}/region {LIB}/rollout {CLI}/deploy/kit* roles/app roles/edge roles/versions roles/witness"
-    ): "upgrade_latest",
+    ): "journey",
     "*/data_format* runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
     (
@@ -79,15 +79,15 @@ AREAS = {
     f"{APP}/probe {LIB}/drill roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
     f"{LIB}/checklist.py roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
     f"{LIB}/region {LIB}/drill roles/_common": "failover second_faults switchover",
-    f"{APP}/repair/membership.py {LIB}/region/membership.py": "change_zones replace_host",
-    f"roles/redis_node {LIB}/redis_nodes.py {APP}/nodes": "failover switchover auto_drills change_zones",
+    f"{APP}/repair/membership.py {LIB}/region/membership.py": "install replace_host",
+    f"roles/redis_node {LIB}/redis_nodes.py {APP}/nodes": "failover switchover auto_drills install",
     "roles/edge/tasks roles/app/tasks roles/firewall": "failover",
-    f"{APP}/cp {APP}/ap {APP}/server": "client zone_loss upgrade_latest",
+    f"{APP}/cp {APP}/ap {APP}/server": "client zone_loss journey",
     f"{APP}/probe/canary.py roles/drill/tasks/judge.yml roles/images": "versions",
     "app/benchmarks docs/settings.md": "service",
     f"{LIB}/receivers.py": "monitoring",
     f"{LIB}/derived": "install cloud monitoring rotate_certificates",
-    f"{LIB}/restore": "restore_node restore_region recover",
+    f"{LIB}/restore": "restore_node restore_region journey",
     f"{LIB}/hosts": "team cloud update_hosts replace_host",
     (
         f"{LIB}/runbook {LIB}/drill roles/drill roles/monitoring/*silence* runbooks/dr_* runbooks/_drill_* "
@@ -96,14 +96,16 @@ AREAS = {
     f"{APP}/repair {APP}/nodes/trust.py {APP}/nodes/lua/verify_* {APP}/cp/damage.py": "bad_disk",
     f"{APP}/nodes/joins.py {APP}/nodes/voting.py {APP}/repair/heal.py runbooks/replace_host.yml": "old_host",
     "roles/acme": "acme",
-    f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year",
-    f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "rotate_secrets",
+    f"roles/pki {LIB}/pki runbooks/rotate_certificates.yml": "rotate_certificates year journey",
+    f"roles/rotation runbooks/rotate_secrets.yml {LIB}/vault": "journey",
     (
         f"{LIB}/redis_nodes.py {LIB}/results.py roles/redis_node roles/_common/library/redis_node_facts.py"
     ): "node_faults restore_node",
-    "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": "change_zones replace_host",
+    "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": (
+        "install replace_host journey"
+    ),
     f"{LIB}/topology.py roles/network roles/firewall": "cloud",
-    f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "recover",
+    f"roles/recovery roles/_common/module_utils runbooks/recover.yml {CLI}/deploy/kit*": "journey",
     f"{LIB}/rollout roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
     "roles/upkeep roles/docker_engine": "reboots",
     "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
@@ -115,6 +117,11 @@ PASSES = ".config/passed-proofs.json"
 FIGURES, FIGURES_PAGE = ".config/figures.json", "docs/measured.md"
 #: The proofs write these files, which therefore do not count as changes.
 WRITTEN = (PASSES, FIGURES, FIGURES_PAGE)
+#: What users install. The journey must have passed on exactly this.
+PRODUCT = (
+    "ansible.cfg pyproject.toml requirements* app/src app/Dockerfile app/requirements* client/src cli lib playbooks "
+    "plugins roles runbooks"
+)
 TESTS = re.compile(r"(app/|molecule/)?tests/")
 
 
@@ -199,19 +206,31 @@ def _may_affect(file: str, group: str) -> bool:
     return file not in WRITTEN and (not own_group_only or group in groups_of(file))
 
 
+def _is_product(file: str) -> bool:
+    internal = file.endswith(".md") or matches(file, f"{CLI}/dev")
+    return not internal and any(matches(file, pattern) for pattern in PRODUCT.split())
+
+
+def product(root: Path = paths.ROOT) -> str:
+    """A hash of the files that users install."""
+    return _digest([], root, _is_product)
+
+
 def fingerprint(group: str, root: Path = paths.ROOT) -> str:
     """A hash of the group's commands and of every file that could change its result."""
-    return _digest(group, root, lambda file: _may_affect(file, group))
+    return _digest(GROUPS[group].commands, root, lambda file: _may_affect(file, group))
 
 
 def watched(group: str, root: Path = paths.ROOT) -> str:
-    """A hash of the group's commands and of the files that select it."""
-    return _digest(group, root, lambda file: group in groups_of(file))
+    """A hash of the group's commands and of the files that select it. The journey also watches the whole product."""
+    return _digest(
+        GROUPS[group].commands, root, lambda file: group in groups_of(file) or (group == JOURNEY and _is_product(file))
+    )
 
 
-def _digest(group: str, root: Path, counts: Callable[[str], bool]) -> str:
-    commands = [[word.removeprefix(str(paths.ROOT)) for word in command] for command in GROUPS[group].commands]
-    digest = hashlib.sha256(repr(commands).encode())
+def _digest(commands: list[list[str]], root: Path, counts: Callable[[str], bool]) -> str:
+    relative = [[word.removeprefix(str(paths.ROOT)) for word in command] for command in commands]
+    digest = hashlib.sha256(repr(relative).encode())
     for file in sorted(_listed(root, "ls-files", "--cached", "--others", "--exclude-standard")):
         if counts(file) and (root / file).is_file():
             digest.update(os.fsencode(file) + hashlib.sha256((root / file).read_bytes()).digest())

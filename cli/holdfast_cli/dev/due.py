@@ -33,8 +33,11 @@ def groups() -> list[str]:
 
 
 def record(group: str, result: results.Result) -> None:
-    """Keep only the group's last result. After a failure it is due, and an interrupted run changes nothing."""
-    if result.result == "interrupted" or not result.watched:
+    """Keep only the group's last result. After a failure it is due, and an interrupted run changes nothing.
+
+    Nor does a run with uncommitted changes, because several groups install the last commit.
+    """
+    if result.result == "interrupted" or not result.watched or result.commit.endswith("-dirty"):
         return
     kept = {name: entry for name, entry in passes().items() if name != group}
     if result.result == "passed":

@@ -1,6 +1,6 @@
 """The proofs: tests that take too long for the gate, in groups that do not depend on each other.
 
-Keep a group within 45 minutes on two cores. Split one that outgrows that.
+Keep a group within 45 minutes on two cores, and split one that outgrows that. Only the journey may take three hours.
 """
 
 import os
@@ -14,6 +14,10 @@ LAB = [PYTHON, f"{paths.ROOT}/bin/lab"]
 SEEDS = os.environ.get("SIMULATION_SEEDS", "10000")
 NODE_FAULTS = "node or password or certificate or disk or damaged"
 GIVEN_CERTIFICATE = "molecule/tests/serving/test_given_certificate.py"
+#: The group that every release runs on its own code, and its tests.
+JOURNEY, JOURNEY_PARTS = "journey", "molecule/tests/journey"
+#: Environment variables that tell the tests which group is running, and whether --resume was given.
+GROUP_VARIABLE, RESUME_VARIABLE = "PROOF_GROUP", "PROOF_RESUME"
 
 
 class Group(NamedTuple):
@@ -43,11 +47,19 @@ def proof(*names: str) -> list[str]:
     return pytest("-s", *(f"molecule/tests/proofs/test_{name}.py" for name in names))
 
 
+def journey(*parts: str) -> list[str]:
+    return pytest("-s", "-x", *(f"{JOURNEY_PARTS}/test_{part}.py" for part in parts))
+
+
 def long(*arguments: str) -> list[str]:
     return pytest("-s", "-m", "long", *arguments)
 
 
 GROUPS = {
+    JOURNEY: Group(
+        "from the last release, under load: upgrade, roll back, rotate, replace a host, fail over, restore, recover",
+        [pytest("-s", "-x", JOURNEY_PARTS)],
+    ),
     "service": Group(
         "10,000 simulation seeds; long integration tests",
         [["env", f"SIMULATION_SEEDS={SEEDS}", *pytest("app/tests/simulation")], long("app/tests/integration")],
@@ -60,7 +72,7 @@ GROUPS = {
     ),
     "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
     "install": on_own_hosts(
-        "from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"
+        "from a Git URL: three servers, a standby, five zones and back, a new address", "one_file/test_one_file", "-x"
     ),
     "cloud": on_own_hosts(
         "minimal hosts in private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"
@@ -68,16 +80,9 @@ GROUPS = {
     "newest": on_own_hosts(
         "from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"
     ),
-    "change_zones": on_own_hosts(
-        "from three zones to five, with an interrupted run, and back", "one_file/test_change_zones", "-x"
-    ),
     "team": Group(
         "a second operator with a fresh clone: site, restore, failover, certificates, keys",
         [[*LAB, "down"], pytest("-s", "-x", "molecule/tests/one_file/test_team.py"), [*LAB, "down"]],
-    ),
-    "recover": Group(
-        "every host and the control machine are lost, and recovered from the kit",
-        [pytest("-s", "-x", "molecule/tests/one_file/test_recovery.py")],
     ),
     "three_sites": on_own_hosts(
         "40 to 80 ms apart: a drill of each site, and the first is replaced", "one_file/test_three_sites", "-x"
@@ -89,11 +94,8 @@ GROUPS = {
         "from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"
     ),
     "upgrade_armed": Group(
-        "from 76714929, with automatic failover armed, and a rollback",
-        [["env", "UPGRADE_FROM=76714929", *pytest("-s", "-x", "molecule/tests/one_file/test_upgrade_armed.py")]],
-    ),
-    "upgrade_latest": on_own_hosts(
-        "the same from the last release, with its defaults and a locked state", "one_file/test_upgrade_armed", "-x"
+        "the journey's first parts from 76714929: an upgrade with automatic failover armed, and a rollback",
+        [["env", "UPGRADE_FROM=76714929", *journey("1_install", "2_upgrade", "3_roll_back", "clean_up")]],
     ),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-x"]),
@@ -138,7 +140,7 @@ GROUPS = {
         "automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]
     ),
     "auto_quiet": with_witness(
-        "no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")
+        "no false failover under faults and a rollout; a manual failover that claims", automatic("not timed")
     ),
     "monitoring": on_new_lab(
         "scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")
@@ -159,20 +161,23 @@ GROUPS = {
     "restore_node": on_new_lab("restoring a node under load", proof("restore")),
     "restore_region": on_new_lab("point-in-time restore of a region and of keys", proof("restore_region")),
     "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
-    "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
+    "replace_host": on_new_lab("replacing the standby and the operations host under load", proof("replace_host")),
     "old_host": on_new_lab("a replaced host returns during an interrupted replacement", proof("old_host_returns")),
-    "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
+    "update_hosts": with_witness(
+        "patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")
+    ),
     "reboots": on_new_lab("a plain reboot, a power cut, a late clock, an automatic update of Docker", proof("reboots")),
     "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-x"]),
-    "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
-    "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
+    "rotate_certificates": on_new_lab("rotating the CA under load", proof("rotate_certificates")),
     "year": on_new_lab(
         "four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-x"]
     ),
     "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-x"]),
 }
 #: Group names from earlier releases, mapped to the group that they were merged into.
-ALIASES = {"more_zones": "change_zones", "fewer_zones": "change_zones"}
+ALIASES = dict.fromkeys(("more_zones", "fewer_zones", "change_zones"), "install") | dict.fromkeys(
+    ("upgrade_latest", "rotate_secrets", "recover"), JOURNEY
+)
 
 
 def listing(names: list[str]) -> str:

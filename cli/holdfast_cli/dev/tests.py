@@ -125,6 +125,7 @@ def _main(arguments: list[str]) -> int:
     is_quick = arguments == ["--quick"]
     # See tests/support/missing_programs.py.
     os.environ["HOLDFAST_REQUIRE_PROGRAMS"] = str(int(install and not is_quick))
+    os.environ[proofs.RESUME_VARIABLE] = "1" if "--resume" in arguments else ""
     prepare = programs.check_environment if not install else programs.prepare_quick if is_quick else programs.prepare
     if arguments[:1] == ["coverage"]:
         _coverage(arguments[1:], prepare)
@@ -218,6 +219,7 @@ def _run_stages(
                     background[later] = [
                         background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in commands[later]
                     ]
+            os.environ[proofs.GROUP_VARIABLE] = name.removeprefix("proofs ") if _has_proofs([name]) else ""
             try:
                 with _recorded(name, finished), report.step(name) as step:
                     outcomes = _run(report, step, name, commands[name], background, image_build)

@@ -8,38 +8,23 @@ import os
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
 
 import pytest
 
 from tests.support import ROOT
 from tests.support.lab import rotations
 from tests.support.lab.applications import running
+from tests.support.lab.armed import HOST, arm, auto, no_failover
 from tests.support.lab.clients import play, wait_until_ready
 from tests.support.lab.period_report import reported_runs
 from tests.support.lab.regions import EVIDENCE, measured_drill, region_status, runbook, start_hosts, switch_to
 from tests.support.lab.scripts import SCRIPTS
 from tests.support.waiting import wait_on_lab
 
-HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
 #: The number of timed drills. Four cover power loss and partition in both directions. Run up to twelve to measure RTOs
 #: for the docs.
 DRILLS = int(os.environ.get("AUTO_DRILLS", "4"))
-
-
-def auto(lab, region: str, switch: str = "status") -> dict:
-    done = lab.host(HOST[region]).run(f"holdfast region auto {switch}")
-    return json.loads(done.stdout or "{}") | {"stderr": done.stderr}
-
-
-def arm(lab) -> tuple[str, str]:
-    """Arm automatic failover, and return the names of the active region and the standby."""
-    regions = ("east", "west") if region_status(lab, "lab-a1")["serving_epoch"] else ("west", "east")
-    end = time.monotonic() + 90
-    while (status := auto(lab, regions[0], "on")).get("state") != "armed":
-        assert time.monotonic() < end, status
-    return regions
 
 
 def follow(lab, region: str) -> None:
@@ -105,15 +90,6 @@ def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path)
     assert run["kind"] == "incident" and run["operator"].startswith(f"automatic@{standby}"), run
 
 
-@contextmanager
-def no_failover(lab):
-    active, _ = arm(lab)
-    epoch = region_status(lab, HOST[active])["serving_epoch"]
-    yield
-    wait_on_lab("it is armed again", lambda: auto(lab, active).get("state") == "armed", 90)
-    assert region_status(lab, HOST[active])["serving_epoch"] == epoch
-
-
 def test_witness_restart_and_flapping_link_cause_no_failover(lab):
     # First stop the witness. Then cut the standby off from east, so that only the witness prevents a failover.
     cut = (
@@ -142,22 +118,6 @@ def test_cpu_saturation_causes_no_failover(lab):
             process.wait()
 
 
-@pytest.mark.parametrize(
-    ("name", "arguments"),
-    [
-        ("rotate_secrets", {"stage": "use", "confirm": "use", "only": "redis"}),
-        ("rotate_secrets", {"stage": "drop", "confirm": "drop", "only": "redis"}),
-        ("rotate_certificates", {"renew": "leaves", "confirm": "leaves"}),
-        ("update_hosts", {"confirm": "update", "reboot": True}),
-    ],
-)
-def test_maintenance_runbook_causes_no_failover(lab, name, arguments):
-    with no_failover(lab):
-        rotations.runbook(name, **arguments)
-
-
-# Keep this test after the maintenance runbook tests: it leaves the hosts running a version that is not in the
-# inventory.
 def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})

@@ -53,7 +53,7 @@ def test_a_reboot_fails_no_request_and_starts_only_what_was_running(lab, tmp_pat
     wait_until_ready(lab)
     on(HOST, "docker stop app_ap_2")
     before = on(HOST, listing)
-    with measured(lab, tmp_path):
+    with measured(lab, tmp_path, figure="a plain `reboot` of a zone's host"):
         began = time.monotonic()
         reboot()
         print(f"RESULT the shutdown took {time.monotonic() - began:.0f} s")

@@ -1,7 +1,6 @@
-"""replace_host.yml drains a host and sets up its empty replacement, without failing a request."""
+"""replace_host.yml replaces the standby and the operations host under load. The release journey replaces a zone's."""
 
 import subprocess
-import time
 import uuid
 
 import pytest
@@ -15,13 +14,9 @@ from tests.support.lab.regions import region_status, runbook
 HOST, NODE, OTHER = "lab-b1", "db_g2", "lab-a1"
 
 
-def replace(lab, host: str = HOST, **given: object) -> str:
-    """Run replace_host.yml, assert that it passed, and return its output."""
-    started = time.monotonic()
-    done, record = runbook("replace_host", host=host, confirm=host, **given)
-    print(f"replace_host.yml of {host}: {time.monotonic() - started:.0f} s")
+def replace(host: str) -> None:
+    done, record = runbook("replace_host", host=host, confirm=host)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
-    return done.stdout
 
 
 def empty(host: str) -> None:
@@ -38,23 +33,6 @@ def key(lab) -> str:
     return name
 
 
-def test_replacing_a_zone_host_fails_no_request(lab, tmp_path, key):
-    with measured(lab, tmp_path):
-        assert "is drained" in replace(lab)
-        assert (
-            lab.host(HOST).check_output("docker ps --quiet --filter name=^app_ --filter name=^db_ --filter name=^edge$")
-            == ""
-        )
-        empty(HOST)
-        replace(lab)
-    wait_until_ready(lab)
-    nodes = region_status(lab, OTHER)["nodes"]
-    assert {one["state"] for one in nodes.values()} == {"member"} and nodes[NODE]["confirmed"], nodes
-    zone = next(edge for edge in lab.edges if edge["zone"] == lab.hosts[HOST]["zone"])
-    assert lab.client("read").get(f"{zone['cp']}/read/{key}", timeout=10).json()["value"] == "kept"
-    assert lab.host(HOST).run("test -e /etc/holdfast/upkeep").rc == 1
-
-
 def test_replacement_is_refused_if_it_would_lose_the_quorum(lab):
     subprocess.run(["docker", "stop", "lab-c1"], check=True, capture_output=True)
     try:
@@ -69,8 +47,8 @@ def test_replacement_is_refused_if_it_would_lose_the_quorum(lab):
 
 def test_replaced_standby_host_replicates_again(lab, tmp_path, key):
     empty("lab-dr1")
-    with measured(lab, tmp_path):
-        replace(lab, "lab-dr1")
+    with measured(lab, tmp_path, figure="replacing the standby"):
+        replace("lab-dr1")
     assert {(one["role"], one["link"]) for one in region_status(lab, OTHER)["peers"].values()} == {("replica", "up")}
     values = [
         lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v")
@@ -83,8 +61,8 @@ def test_replaced_operations_host_serves_the_same_images(lab, tmp_path):
     lock = ROOT / ".lab/images.lock.yml"
     before = yaml.safe_load(lock.read_text())
     empty("lab-ops1")
-    with measured(lab, tmp_path):
-        replace(lab, "lab-ops1")
+    with measured(lab, tmp_path, figure="replacing the operations host"):
+        replace("lab-ops1")
     assert yaml.safe_load(lock.read_text()) == before, "images were rebuilt, which would restart the service"
     for image in ("app", "edge", "redis_node"):
         lab.host(OTHER).check_output(f"docker pull {before[image]}")

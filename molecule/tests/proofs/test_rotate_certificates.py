@@ -1,91 +1,18 @@
-"""Rotates the leaf certificates and then the CA under load.
+"""Rotates the CA under load.
 
 Checks the served certificates, and whether the old CA is still trusted.
 """
 
 import shutil
-import socket
-import ssl
 from pathlib import Path
 
 import pytest
 
 from tests.support.lab.backed_up import back_up, with_nodes
+from tests.support.lab.certificates import all_serials, renewed, serials
 from tests.support.lab.rotations import killed, load, refused, runbook
-from tests.support.lab.watched import no_new_alerts
 
-PORTS = {
-    "lab-a1": [5001, 5002],
-    "lab-b1": [5001, 5002],
-    "lab-c1": [5001, 5002],
-    "lab-dr1": [5001, 5002],
-    "lab-ops1": [5000],
-}
-NODES = {"lab-a1": [6379], "lab-b1": [6379], "lab-c1": [6379], "lab-dr1": [6379, 6380, 6381]}
 CLIENT = "/etc/holdfast/tls/redis_node"
-
-pytestmark = pytest.mark.usefixtures("registry")
-
-
-def trusted(lab, host: str, port: int, ca_file: str) -> str:
-    """The serial number of the server's certificate; empty if it does not verify against this CA."""
-    address = lab.hosts[host]["address"]
-    context = ssl.create_default_context(cafile=ca_file)
-    try:
-        with (
-            socket.create_connection((address, port), timeout=5) as plain,
-            context.wrap_socket(plain, server_hostname=address) as link,
-        ):
-            return str(link.getpeercert()["serialNumber"])
-    except ssl.SSLCertVerificationError:
-        return ""
-
-
-def nodes(lab) -> dict[str, str]:
-    """Return each node's certificate serial number.
-
-    Connects from another zone's host, because the firewall blocks the control machine.
-    """
-    seen = {}
-    for host, ports in NODES.items():
-        other = next(name for name in NODES if name != host)
-        for port in ports:
-            command = (
-                f"openssl s_client -connect {lab.hosts[host]['address']}:{port} < /dev/null 2> /dev/null | openssl "
-                "x509 -noout -serial"
-            )
-            seen[f"{host}:{port}"] = lab.host(other).check_output(command).strip().partition("=")[2]
-    return seen
-
-
-def serials(lab, ca_file: str | None = None) -> dict[str, str]:
-    return {
-        f"{host}:{port}": trusted(lab, host, port, ca_file or lab.ca_file)
-        for host, ports in PORTS.items()
-        for port in ports
-    }
-
-
-def all_serials(lab) -> dict[str, str]:
-    return serials(lab) | nodes(lab)
-
-
-def started(lab) -> dict[str, str]:
-    """The containers' start times, to check that a rotation restarts none."""
-    command = "docker ps --quiet | xargs docker inspect --format '{{.Name}} {{.State.StartedAt}}'"
-    return {host: "\n".join(sorted(lab.host(host).check_output(command).splitlines())) for host in NODES}
-
-
-def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
-    return before.keys() == after.keys() and "" not in after.values() and not set(before.values()) & set(after.values())
-
-
-def test_leaf_certificates_are_renewed_without_restarting_a_container(lab):
-    before, since = all_serials(lab), started(lab)
-    with load(lab), no_new_alerts(lab):
-        runbook("rotate_certificates", renew="leaves", confirm="leaves")
-    assert renewed(before, all_serials(lab))
-    assert started(lab) == since
 
 
 @pytest.fixture(scope="module")
@@ -122,7 +49,7 @@ def test_ca_rotation_refuses_stages_out_of_order(old_ca):
 
 def test_accept_stage_trusts_both_cas(lab, old_ca):
     before = all_serials(lab)
-    with load(lab):
+    with load(lab, figure="a new CA, stage `accept`"):
         runbook("rotate_certificates", renew="ca", stage="accept", confirm="accept")
     assert all_serials(lab) == before
     assert Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 2
@@ -132,7 +59,7 @@ def test_accept_stage_trusts_both_cas(lab, old_ca):
 def test_use_stage_signs_with_the_new_ca(lab, old_ca):
     """The run is killed partway and resumed. Afterwards, clients that trust only the old CA can no longer connect."""
     before = all_serials(lab)
-    with load(lab):
+    with load(lab, figure="a new CA, stage `use`, interrupted once"):
         killed(
             "rotate_certificates", at="Switch to the new keys and certificates", renew="ca", stage="use", confirm="use"
         )
@@ -146,7 +73,7 @@ def test_use_stage_signs_with_the_new_ca(lab, old_ca):
 
 def test_drop_stage_rejects_the_old_ca(lab, old_ca):
     before = all_serials(lab)
-    with load(lab):
+    with load(lab, figure="a new CA, stage `drop`"):
         runbook("rotate_certificates", renew="ca", stage="drop", confirm="drop")
     assert all_serials(lab) == before
     assert (

@@ -151,7 +151,7 @@ class TestSwitch:
             json.dumps(self.ARGUMENTS),
         ]
         log = tmp_path / "interrupted.log"
-        with measured(lab, tmp_path), log.open("w") as output:
+        with measured(lab, tmp_path, figure="the switch to data format 2, interrupted once"), log.open("w") as output:
             run = subprocess.Popen(
                 command, cwd=ROOT, env=USERS_ENVIRONMENT | {"PYTHONUNBUFFERED": "1"}, stdout=output, stderr=output
             )

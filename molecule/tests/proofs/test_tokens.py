@@ -41,7 +41,7 @@ def deploy_tokens(lab, directory) -> None:
     look = "sh -c 'docker inspect -f {{.State.StartedAt}} $(docker ps -qf name=^app_); cat /opt/holdfast/app.yaml'"
     hosts = [lab.host(name) for name in [*lab.serving, STANDBY]]
     before = [host.check_output(look) for host in hosts]
-    with measured(lab, directory):
+    with measured(lab, directory, figure="adding or revoking a token"):
         timed("tokens", "-eapp_log_level=DEBUG")
     assert [host.check_output(look) for host in hosts] == before
 

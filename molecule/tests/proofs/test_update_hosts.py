@@ -1,8 +1,8 @@
-"""All hosts are updated and restarted, one after the other, and clients do not notice."""
+"""All hosts are updated and restarted, one after the other, and clients do not notice. Needs a lab with a witness."""
 
 import subprocess
-import time
 
+from tests.support.lab.armed import no_failover
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.measured import measured
 from tests.support.lab.regions import region_status, runbook
@@ -26,10 +26,8 @@ def has_booted(host: str) -> bool:
 
 def test_every_host_is_restarted_and_no_request_fails(lab, tmp_path):
     before = started(lab)
-    with measured(lab, tmp_path):
-        began = time.monotonic()
+    with no_failover(lab), measured(lab, tmp_path, figure="rebooting five hosts, with automatic failover armed"):
         done, record = runbook("update_hosts", confirm="update", reboot=True)
-        print(f"update_hosts.yml of {len(ALL)} hosts: {time.monotonic() - began:.0f} s")
         assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     now = started(lab)
     assert all(now[host] != before[host] for host in ALL), "not every host was rebooted"

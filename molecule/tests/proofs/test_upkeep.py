@@ -101,7 +101,7 @@ def test_upkeep_replaces_the_images_and_no_request_fails(lab):
         lambda: not re.search(r"(WARNING|CRITICAL) (?!Image|Reboot|Upkeep|Drill)", deploy("health").stdout),
         900,
     )
-    with load(lab, restarts=1):
+    with load(lab, restarts=1, figure="`holdfast-deploy upkeep`, with all three images outdated"):
         done = deploy("upkeep")
         assert done.returncode == 0, done.stdout[-8000:]
     old, new = locked(BEFORE), locked()

@@ -75,26 +75,24 @@ def versions(lab):
     wait_until_ready(lab)
 
 
-def test_deploy_and_rollback_fail_no_request(lab, versions, tmp_path):
+def test_deploy_and_rollback_fail_no_request(lab, versions, tmp_path, tmp_path_factory):
     before = versions.run()
     versions.build(GOOD_VERSION)
-    with measured(lab, tmp_path):
-        started = time.monotonic()
+    with measured(lab, tmp_path, figure="rollout"):
         done, record = runbook("deploy")
         assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
-        print(f"deploy.yml: {time.monotonic() - started:.0f} s")
-        [now] = versions.run()
-        assert now not in before
-        lab.host(BUILDS).check_output("systemctl stop docker-registry")
-        try:
+    [now] = versions.run()
+    assert now not in before
+    lab.host(BUILDS).check_output("systemctl stop docker-registry")
+    try:
+        with measured(lab, tmp_path_factory.mktemp("rollback"), figure="rollback, without the registry"):
             started = time.monotonic()
             done, record = runbook("roll_back", to="previous")
             took = time.monotonic() - started
-        finally:
-            lab.host(BUILDS).check_output("systemctl start docker-registry")
-        assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
-        print(f"roll_back.yml, without a registry: {took:.0f} s")
-        assert versions.run() == before
+            assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
+    finally:
+        lab.host(BUILDS).check_output("systemctl start docker-registry")
+    assert versions.run() == before
     assert took < time_limit(120)
     assert "changed=0" in runbook("deploy", "--check")[0].stdout
 

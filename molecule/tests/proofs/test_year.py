@@ -153,7 +153,9 @@ def power_off(name: str) -> None:
 
 def simulate_year(lab, pager: Pager) -> None:
     clients = NewConnections(lab)
-    with without_control_machine(lab), load(lab, without=lab.hosts[REBOOTED]["zone"]), contextlib.ExitStack() as stack:
+    figure = "six renewals of four-minute certificates without a control machine, with two hosts off in turn"
+    steady_load = load(lab, without=lab.hosts[REBOOTED]["zone"], figure=figure)
+    with without_control_machine(lab), steady_load, contextlib.ExitStack() as stack:
         clients.start()
         stack.callback(clients.stopping.set)
         clients.wait_for_renewals(1)

@@ -34,7 +34,7 @@ def test_scaling_app_instances_up_and_down_fails_no_request(lab, tmp_path):
         assert sum(one.startswith(("app_cp_", "app_ap_")) for one in containers()) == 2 * replicas * len(names)
 
     nodes = {one for one in containers() if one.startswith("db_")}
-    with measured(lab, tmp_path):
+    with measured(lab, tmp_path, figure="`app_replicas` from 2 to 3 and back"):
         try:
             scale_to(3)
         finally:

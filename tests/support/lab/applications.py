@@ -109,13 +109,9 @@ def lab_dns(lab):
 
 
 @contextmanager
-def running(lab):
+def running(lab, libraries=(holdfast_client, requests_session, httpx_http2)):
     """Run one application for each HTTP library and mode during the block."""
-    applications = [
-        Application(lab, library, mode)
-        for library in (holdfast_client, requests_session, httpx_http2)
-        for mode in PORTS
-    ]
+    applications = [Application(lab, library, mode) for library in libraries for mode in PORTS]
     with lab_dns(lab):
         for application in applications:
             application.start()

@@ -15,6 +15,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from tests.support import ROOT
+from tests.support.figures import publish_change
 from tests.support.lab.clients import wait_until_ready
 
 #: Writes per second in each mode. Reads run at the same rate.
@@ -61,8 +62,11 @@ def steady_writeback() -> Iterator[None]:
 
 
 @contextmanager
-def measured(lab, directory: Path, rate: float = RATE) -> Iterator[None]:
-    """Run load during the block, and assert that no request fails and that p99 latency stays below MAX_P99_MS."""
+def measured(lab, directory: Path, rate: float = RATE, figure: str = "") -> Iterator[None]:
+    """Run load during the block, and assert that no request fails and that p99 latency stays below MAX_P99_MS.
+
+    `figure` names the change in docs/measured.md.
+    """
     os.sync()
     wait_until_ready(lab)
     record = directory / "probe.jsonl"
@@ -95,9 +99,10 @@ def measured(lab, directory: Path, rate: float = RATE) -> Iterator[None]:
     for (mode, name), one in operations.items():
         print(mode, name, one["outcomes"], {p: one["latency_ms"][p] for p in ("p50", "p99", "max")})
     print(f"{report['seconds']:.0f} s, the client stalled for {report['probe']['stalled_seconds']} s")
-    assert sum(one["offered"] for one in operations.values()) > report["seconds"] * rate, (
-        "the client sent too few requests"
-    )
+    requests = sum(one["offered"] for one in operations.values())
+    assert requests > report["seconds"] * rate, "the client sent too few requests"
     for what, one in operations.items():
         assert one["availability"] == 1.0, (what, one["outcomes"])
         assert one["latency_ms"]["p99"] < MAX_P99_MS, (what, one["latency_ms"])
+    if figure:
+        publish_change(figure, report["seconds"], requests, operations["cp", "write"]["latency_ms"]["p99"])

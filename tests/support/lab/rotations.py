@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from tests.support import ROOT
+from tests.support.figures import publish_change
 from tests.support.lab.clients import USERS_ENVIRONMENT, Client, play, wait_until_ready
 
 
@@ -52,12 +53,13 @@ def kill_at(at: str, command: list, **where) -> None:
 
 
 @contextmanager
-def load(lab, without: str = "", lost: int = 0, restarts: int = 0) -> Iterator[None]:
+def load(lab, without: str = "", lost: int = 0, restarts: int = 0, figure: str = "") -> Iterator[None]:
     """Run clients against every edge in both modes during the block, except in the zone `without`, which is expected to
     fail.
 
     `lost` is how many requests each client may lose, because they were in flight when a fault hit. `restarts` is
     how often the block restarts a node: each time, an AP write may be unreadable until the node is back.
+    `figure` names the change in docs/measured.md.
     """
     wait_until_ready(lab)
     edges = [edge for edge in lab.edges if edge["zone"] != without]
@@ -85,3 +87,5 @@ def load(lab, without: str = "", lost: int = 0, restarts: int = 0) -> Iterator[N
             client.assert_replicated()
         assert client.done > seconds, "the client completed too few requests"
         assert len(client.failed) <= lost, (client.edge["zone"], client.mode, len(client.failed), client.failed[:3])
+    if figure:
+        publish_change(figure, seconds, 2 * pairs)
