@@ -29,6 +29,7 @@ from holdfast_ops.runbook import guardian
 
 from tests.support import ROOT
 from tests.support.alert_sink import Sink
+from tests.support.figures import publish
 from tests.support.lab.access import PORTS
 from tests.support.lab.applications import DOMAIN, Application, lab_dns
 from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, wait_until_ready
@@ -89,7 +90,10 @@ def drill(name: str, options: str = "") -> list[str]:
 
 @contextmanager
 def clients_of(user, name: str):
-    """Run a default Python client in each mode. Each connects to host `name` first, and falls back to the DNS name."""
+    """Run a default Python client in each mode. Each connects to host `name` first, and falls back to the DNS name.
+
+    Yields a dictionary that gets each mode's downtime when the block ends.
+    """
 
     def pinned(mode):
         client = Client(
@@ -97,17 +101,17 @@ def clients_of(user, name: str):
         )
         return Application(user, lambda *_: lambda key: client.put(key, "v"), mode)
 
-    clients = [pinned(mode) for mode in PORTS]
+    clients, downtimes = [pinned(mode) for mode in PORTS], {}
     with lab_dns(user):
         for client in clients:
             client.start()
         try:
             wait_on_lab("the clients write", lambda: all(client.acknowledged(0) for client in clients), 30)
             started = time.time()
-            yield
+            yield downtimes
             ended = time.time()
             wait_on_lab("the clients write again", lambda: all(client.acknowledged(ended) for client in clients), 60)
-            downtimes = {client.mode: round(client.downtime(started), 1) for client in clients}
+            downtimes |= {client.mode: round(client.downtime(started), 1) for client in clients}
         finally:
             for client in clients:
                 client.stopping.set()
@@ -183,15 +187,16 @@ def test_no_alert_fires_at_rest(user):
             started = time.monotonic()
             client.put(f"rest-{name}", "v")
             seconds.setdefault((name, mode), []).append(time.monotonic() - started - 2 * ONE_WAY_MS[name] / 1000)
-    print(
-        "Median write in ms, less the client's round trip:",
-        {key: round(1000 * statistics.median(s)) for key, s in seconds.items()},
-    )
     assert statistics.median(seconds[THIRD, "cp"]) > 0.06, "the delay is not in effect"
     assert fired(user, began) == {}
     user.run_cli("health", "-i", "mine")
     output = user.run_cli("run", "find_slow", "-i", "mine", "-e", REASON)
     assert "-e out=" not in output, output
+    for name, site in zip(SERVERS, "abc", strict=True):
+        medians = {
+            f"median {mode.upper()} write": f"{1000 * statistics.median(seconds[name, mode]):.0f} ms" for mode in PORTS
+        }
+        publish("site_latency", {"site": site} | medians)
 
 
 def test_values_of_1_mib_are_written_through_every_site(user):
@@ -231,7 +236,7 @@ def test_the_isolation_ends_without_the_control_machine(user):
 @pytest.mark.parametrize(("name", "fault"), [(FIRST, "partition"), (SECOND, "partition"), (THIRD, "power")])
 def test_zone_drill_meets_the_rto_and_loses_no_cp_write(user, name, fault):
     wait_until_ready(user)
-    with clients_of(user, name):
+    with clients_of(user, name) as downtimes:
         print(user.run_cli(*drill(name, f"fault={fault}")))
     record = json.loads((user.last_drill() / "record.json").read_text())
     measured = record["measurement"]
@@ -239,6 +244,9 @@ def test_zone_drill_meets_the_rto_and_loses_no_cp_write(user, name, fault):
     assert measured["zone_loss"] == {"zone": SERVERS[name], "failed_elsewhere": 0}
     assert measured["faces"]["cp"]["lost_acked_total"] == measured["lock_and_counter"]["granted_twice"] == 0
     assert '"lock":"held' in (user.last_drill() / "probe.jsonl").read_text()
+    site = "abc"[list(SERVERS).index(name)]
+    publish("site_loss", {"site": site, "fault": fault, "its clients' downtime": f"{max(downtimes.values())} s"})
+    shutil.copy(user.last_drill() / "report.html", paths.LOGS / f"three_sites-{site}.html")  # for the README's picture
 
 
 def test_the_drill_counts_for_the_alert_and_the_checklist(user):

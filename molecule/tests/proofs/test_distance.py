@@ -1,8 +1,7 @@
 """Measures applications' downtime and lost writes in a power loss, a partition and a switchover, with 80 ms between the
 regions.
 
-Needs a lab with a witness. Each test starts and ends with east active. The lines that start with RESULT are the
-README's figures.
+Needs a lab with a witness. Each test starts and ends with east active.
 """
 
 import contextlib
@@ -17,6 +16,7 @@ from holdfast_cli.lab.drill import power_on
 from holdfast_cli.progress import Report
 from holdfast_client import OutcomeUnknown
 
+from tests.support.figures import publish
 from tests.support.lab.access import PORTS
 from tests.support.lab.applications import TIMEOUT_SECONDS, holdfast_client, running
 from tests.support.lab.clients import wait_until_ready
@@ -120,6 +120,13 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
     # After a power loss, a client with a cached DNS answer times out on each of east's three addresses in turn.
     follow_seconds = DNS_TTL_SECONDS + 2 + (3 * TIMEOUT_SECONDS if fault == "power" else 0)
     failover, lost = drill(lab, applications, "dr_failover", "west", follow_seconds, fault=fault, **by)
+    row = {
+        "fault and failover": f"{'power loss' if fault == 'power' else 'link cut'}, {'automatic' if by else 'manual'}",
+        "downtime": f"{max(one.downtime(since) for one in applications):.1f} s",
+        "RTO": f"{failover['rto_seconds']:.1f} s",
+        "RPO": f"{failover['loss_window_seconds']:.1f} s",
+        "applications' lost writes": str(sum(map(len, lost.values()))),
+    }
     if fault == "link":
         assert all(lost.values()) and failover["lost_acked_total"] > 0
         times = [write.ended for writes in lost.values() for write in writes]
@@ -139,6 +146,7 @@ def test_applications_follow_a_failover_and_the_switchover_back(lab, application
     recovered = failback["facts"]["unreplicated_writes"]
     print(f"RESULT   {recovered}")
     assert recovered["recovered"] > 0 or fault == "power"
+    publish("distance", row)
 
 
 def test_the_drill_fails_if_the_fenced_edges_keep_their_connections(lab):

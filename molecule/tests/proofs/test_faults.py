@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+from tests.support.figures import publish
 from tests.support.lab.clients import wait_until_ready
 from tests.support.lab.faults import FAULTS, apply_fix, is_healthy, wait_for_finding
 from tests.support.lab.rotations import load
@@ -41,11 +42,9 @@ def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
         if fault.cleanup:
             fault.cleanup(lab)
     wait_on_lab("the alert ends", lambda: not fires(), 300)
-    ended = time.monotonic()
-    print(
-        f"{fault.name}: alert after {alerted - started:.0f} s, fixed {fixed - alerted:.0f} s later, "
-        f"ended after {ended - fixed:.0f} s"
-    )
+    if fault.alert:
+        row = {"fault": fault.name, "alert": f"`{fault.alert}`", "fires after": f"{alerted - started:.0f} s"}
+        publish("alerts", row | {"healthy after the suggested fix": f"{fixed - alerted:.0f} s"})
 
 
 def test_no_alert_fires_without_a_fault(lab):

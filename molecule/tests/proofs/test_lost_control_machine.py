@@ -9,6 +9,7 @@ import time
 import pytest
 
 from tests.support import ROOT
+from tests.support.figures import publish
 from tests.support.lab.applications import running
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
 from tests.support.lab.faults import ANSIBLE
@@ -46,16 +47,17 @@ def assert_served_without_loss(lab, applications, since):
     wait_on_lab("every application is served", lambda: all(one.acknowledged(now) for one in applications), 60)
     address = lab.hosts[HOST[active_and_standby(lab)[0]]]["address"]
     assert not [write for one in applications for write in one.missing(lab, address, since)]
-    downtimes = {one.name: round(one.downtime(since), 1) for one in applications}
-    assert max(downtimes.values()) < 60
-    return downtimes
+    downtime = max(one.downtime(since) for one in applications)
+    assert downtime < 60
+    return f"{downtime:.1f} s"
 
 
 @pytest.mark.parametrize("run", range(2))
 def test_uninterrupted_switchover_loses_no_write(lab, applications, run):
     since, to = time.time(), active_and_standby(lab)[1]
     assert_passed(*runbook("dr_failback", to=to, drill=True, drill_writes_per_second=20, drill_reads_per_second=5))
-    print(f"RESULT undisturbed, to {to}:", assert_served_without_loss(lab, applications, since))
+    downtime = assert_served_without_loss(lab, applications, since)
+    publish("switchover", {"control machine": f"undisturbed, switching to {to}", "downtime": downtime})
 
 
 @pytest.mark.parametrize("stage", STAGES)
@@ -74,7 +76,7 @@ def test_killed_switchover_leaves_one_region_serving_and_can_be_finished(lab, ap
         finally:
             os.killpg(run.pid, signal.SIGKILL)
     host.run("docker wait switchover")
-    print(f"RESULT killed when {stage}:", assert_served_without_loss(lab, applications, since))
+    downtime = assert_served_without_loss(lab, applications, since)
     if active_and_standby(lab)[0] == old:
         assert stage == "first worker created"
         succeeded(runbook("dr_failback", to=new, confirm=new)[0])
@@ -89,3 +91,4 @@ def test_killed_switchover_leaves_one_region_serving_and_can_be_finished(lab, ap
     assert {node["link"] for node in region_status(lab, HOST[new])["peers"].values()} == {"up"}
     succeeded(play("playbooks/names.yml"))
     assert_served_without_loss(lab, applications, since)
+    publish("switchover", {"control machine": f"killed at the stage *{stage}*", "downtime": downtime})
