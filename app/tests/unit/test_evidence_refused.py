@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +10,7 @@ import pytest
 
 from holdfast.evidence.history import runs
 from holdfast.evidence.index_page import index_page
+from holdfast.evidence.period import summarize
 from holdfast.evidence.textfile import textfile
 
 from tests.support.service.drill_files import at, ended, phase, probe, record, run_report, write
@@ -53,3 +55,10 @@ def test_a_drill_that_may_have_started_still_needs_its_measurements(tmp_path: Pa
     _, result = run_report(write(tmp_path / "d", stopped(**more)))
     assert any("probe.jsonl" in reason for reason in result["reasons"])
     assert 'class="badge unmeasured"' in index_page(runs(tmp_path), 0)
+
+
+def test_the_period_report_says_that_the_drill_was_refused(tmp_path: Path) -> None:
+    write(tmp_path / "d", stopped(reasons=["not measured: probe.jsonl is missing"]))
+    [run] = summarize(runs(tmp_path), date(2020, 1, 1), date(2040, 1, 1), [], 0)["runs"]
+    assert run["verdict"] == "failed"
+    assert run["failure"].startswith("refused") and run["failure"].endswith(TASK)

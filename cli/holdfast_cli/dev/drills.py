@@ -119,6 +119,7 @@ def _round(
 
     def measure(step: Step, runbook: str, to: str, **more: str) -> None:
         run = drill.runbook(report, runbook, to, step.say, **client, **more)
+        drill.require_started(run)
         done.append(drill_numbers.read(run.record, run.directory.name))
         step.note = done[-1].verdict
         step.echo(drill_numbers.line(done[-1]))

@@ -91,7 +91,7 @@ def lose_zone(zone: str) -> int:
             run = _run(
                 report, "zone_drill", {"drill_zone": zone, "confirm": zone}, step.echo, f"{LAB} drill --zone {zone}"
             )
-            _require_started(run)
+            require_started(run)
             step.note = run.record["verdict"]
     except Problem as problem:
         report.fail(problem)
@@ -195,7 +195,7 @@ def _run(report: Report, name: str, arguments: dict[str, object], show: Callable
     return run
 
 
-def _require_started(run: Run) -> None:
+def require_started(run: Run) -> None:
     """Stop if the drill did not start. The lab is then as it was, and needs no repair."""
     if word := unstarted(run.record):
         name = run.record["runbook"]
@@ -207,7 +207,7 @@ def _require_started(run: Run) -> None:
 
 def expect(lab: hosts.Lab, region: str, run: Run) -> None:
     """Stop unless the drill made `region` the active one."""
-    _require_started(run)
+    require_started(run)
     if (active := serving(lab)) != region:
         # The suggested command omits drill=true, because a drill's client needs a region that is serving.
         fix = f"{DEPLOY} run {run.record['runbook']} -e to={region} -e reason=lab-repair"

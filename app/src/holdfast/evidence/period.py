@@ -11,6 +11,7 @@ from typing import Any
 from ..probe.records import stamp
 from .drill import Drill
 from .history import Run
+from .unstarted import EXPLANATION, unstarted
 
 Json = dict[str, Any]
 #: For how many days a passed test provides coverage. Matches the alerts DrillOverdue and RestoreNotVerified.
@@ -105,6 +106,8 @@ def _is_full_test(record: Drill) -> bool:
 
 
 def _failure(record: Drill) -> str:
+    if word := unstarted(record.raw):
+        return ": ".join(filter(None, [word, EXPLANATION, record.text("failed_task")]))
     if isinstance(reasons := record.raw.get("reasons"), list) and reasons:
         return "; ".join(map(str, reasons))
     return record.text("failed_task") or ("not measured" if record.verdict == "passed" else "the run did not finish")
