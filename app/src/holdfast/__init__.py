@@ -1,3 +1,3 @@
 """Holdfast: a key-value service with a consistent (CP) mode and an available (AP) mode."""
 
-__version__ = "0.4.0"  # shared by all packages and images
+__version__ = "0.5.0"  # shared by all packages and images
