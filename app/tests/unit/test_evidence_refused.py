@@ -61,4 +61,5 @@ def test_the_period_report_says_that_the_drill_was_refused(tmp_path: Path) -> No
     write(tmp_path / "d", stopped(reasons=["not measured: probe.jsonl is missing"]))
     [run] = summarize(runs(tmp_path), date(2020, 1, 1), date(2040, 1, 1), [], 0)["runs"]
     assert run["verdict"] == "failed"
-    assert run["failure"].startswith("refused") and run["failure"].endswith(TASK)
+    assert run["failure"].startswith("refused")
+    assert run["failure"].endswith(TASK)
