@@ -21,7 +21,7 @@ from holdfast_ops.errors import Problem, last_lines
 from .. import playbook
 from ..lab import machine
 from ..progress import Report, Step, answered, explained
-from . import affected, due, lint, programs, proofs, quick, results
+from . import affected, due, leftovers, lint, programs, proofs, quick, results
 from .commands import PYTHON, TOOLING, bounded, molecule, pytest, tool
 
 FAILURE_LINE = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # pytest's and Ansible's failure lines
@@ -146,7 +146,8 @@ def _main(arguments: list[str]) -> int:
             name: quick.for_gate(STAGES[name], after_quick) if name in OVERLAPS_QUICK else STAGES[name]
             for name in chosen
         }
-        return _run_stages(commands, reused, prepare)
+        with leftovers.ended_afterwards():
+            return _run_stages(commands, reused, prepare)
     else:
         print(results.table(reused) if reused else "No proof group needs to run.")
     return 0
@@ -203,6 +204,8 @@ def _run_stages(
 ) -> int:
     chosen = list(commands)
     report = Report("test", len(chosen) + 1)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # nohup ignores it
+        signal.signal(signal.SIGHUP, lambda *_: sys.exit(128 + signal.SIGHUP))
     is_quick = chosen == list(quick.STAGES)
     state = quick.begin() if is_quick else ""
     counts: Counter[str] = Counter()
