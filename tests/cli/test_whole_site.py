@@ -161,6 +161,7 @@ def behind_nat(servers):
     )
 
 
+@pytest.mark.long
 def test_a_nat_address_is_refused_as_the_hosts_interface_address(servers):
     """Checked by `site` itself, and by preflight for operators who run Ansible directly."""
     behind_nat(servers)

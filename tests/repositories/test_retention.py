@@ -16,6 +16,7 @@ from tests.support.repositories.backup_host import PASSWORD
 pytestmark = pytest.mark.root  # the files are root's
 
 
+@pytest.mark.long
 def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
     """Retention records when it first sees each snapshot.
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import time
 
+import pytest
+
 from holdfast.ap import divergence
 
 from app.tests.integration.ap_zones import BOUND, PERIOD, ZONES, checks, contents, converged, repaired, start
@@ -46,6 +48,7 @@ def zone_of(app: App) -> str:
     return next(e["local_node"] for e in app.entries() if e["event"] == "REPLICATE_STARTED")
 
 
+@pytest.mark.long
 def test_a_healthy_cluster_under_load_reports_no_divergence(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD)
     end = time.monotonic() + divergence.LAG_MS / 1000 + 8

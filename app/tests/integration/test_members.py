@@ -112,6 +112,7 @@ def session(written) -> dict[str, str]:
     return {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
 
 
+@pytest.mark.long
 def test_growing_to_five_nodes_and_shrinking_to_three_fails_no_request(growing: Cluster) -> None:
     for name in FIVE:
         growing.run("replicate", "ap", name, **CHANGING)

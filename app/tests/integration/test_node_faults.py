@@ -135,6 +135,7 @@ def test_writes_survive_one_node_out_of_memory_but_not_two(cluster: Cluster) -> 
     load.check()
 
 
+@pytest.mark.long
 def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -> None:
     """Redis answers LOADING for several seconds while it replays a long AOF."""
     app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)), cluster.nodes["db_g1"]
@@ -211,6 +212,7 @@ def test_full_disks_lose_no_acknowledged_write(cluster: Cluster) -> None:
     load.check()
 
 
+@pytest.mark.long
 def test_a_truncated_log_keeps_the_node_down_and_the_service_up(cluster: Cluster) -> None:
     app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)), cluster.nodes["db_g1"]
     load = Load(app)

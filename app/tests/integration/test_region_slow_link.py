@@ -75,7 +75,7 @@ def test_an_unthrottled_link_loses_almost_no_writes(regions: Regions, tmp_path: 
     assert lag < 4.0
 
 
-@pytest.mark.alone
+@pytest.mark.long
 def test_a_slow_link_raises_the_rpo(regions: Regions, tmp_path: Path) -> None:
     measured, lag = drill(regions, tmp_path / "drill", SLOW)
     assert measured["rpo_seconds"] > 1.0, measured

@@ -65,7 +65,7 @@ ALL = ["policy", "unit", "integration", "molecule", "simulation", "lint"]
 #: These stages run two commands at a time, so they list their longest command first.
 IN_PAIRS = ("lint", "unit", "proofs tooling", "ruff and mypy")
 #: The stages that the quick ones take their tests and linters from.
-OVERLAPS_QUICK = ("policy", "unit", "integration", "lint")
+OVERLAPS_QUICK = ("policy", "unit", "integration", "simulation", "lint")
 #: CPU-bound stages without timeouts. If they directly follow a WAITING stage, they run alongside it at idle priority.
 BACKGROUND = ("lint", "simulation")
 #: Stages that leave about a fifth of the CPU idle, waiting for the service's timers or for sequential image builds.

@@ -172,6 +172,7 @@ def test_a_typo_at_the_prompt_cancels_the_run(runs, drill):
     assert code == 2 and "nothing is lost" in output and runs.records()[0]["verdict"] == "failed", output
 
 
+@pytest.mark.long
 def test_an_unattended_drill_needs_no_confirmation_and_fails_if_it_misses_its_targets(runs):
     code, output = runs.run("-e", "drill=true", "-e", "drills=true", confirm="")
     assert code == 0, output
