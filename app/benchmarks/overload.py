@@ -23,6 +23,7 @@ from statistics import median
 
 from harness import data_directory, run
 from overload_clients import LOADS, Connection, Figures, measure_load
+from tables import PUBLISH_HELP, Table, show
 from targets import ROOT, Holdfast
 
 
@@ -36,8 +37,8 @@ def benchmark(given: argparse.Namespace) -> None:
         with data_directory() as directory:
             for name, figures in _measure(Holdfast(directory, sources[label], None), given).items():
                 rows[name + label].append(figures)
-    print(f"{given.mode.upper()} mode. Medians of {given.rounds} rounds of {given.seconds:g} s; failures are totals.\n")
-    _report(rows)
+    print(f"{given.mode.upper()} mode. Medians of {given.rounds} rounds of {given.seconds:g} s; failures are totals.")
+    show([_report(given.mode, rows)], given.publish, given.rounds, given.seconds)
 
 
 def _measure(system: Holdfast, given: argparse.Namespace) -> dict[str, Figures]:
@@ -57,11 +58,10 @@ def _measure(system: Holdfast, given: argparse.Namespace) -> dict[str, Figures]:
     return results
 
 
-def _report(rows: dict[str, list[Figures]]) -> None:
-    print("| greedy load | peak, requests/s | answered / peak | served / peak | quiet: failures | p50 | slowest |")
-    print("| --- |" + " ---: |" * 6)
-    for name, rounds in sorted(rows.items()):
-        cells = (
+def _report(mode: str, loads: dict[str, list[Figures]]) -> Table:
+    rows = [
+        (
+            f"{mode.upper()}, {name}",
             f"{median(each.peak for each in rounds):,.0f}",
             f"{median(each.answered / each.peak for each in rounds):.2f}",
             f"{median(each.served / each.peak for each in rounds):.2f}",
@@ -69,7 +69,10 @@ def _report(rows: dict[str, list[Figures]]) -> None:
             f"{median(each.quiet_p50_ms for each in rounds):,.0f} ms",
             f"{median(each.quiet_slowest_ms for each in rounds):,.0f} ms",
         )
-        print(f"| {name} | {' | '.join(cells)} |")
+        for name, rounds in sorted(loads.items())
+    ]
+    head = ["greedy load", "peak, requests/s", "answered / peak", "served / peak", "quiet: failures", "p50", "slowest"]
+    return Table(head, rows, "overload")
 
 
 def _arguments() -> argparse.Namespace:
@@ -79,7 +82,10 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--mode", choices=("cp", "ap"), default="cp", help="default: %(default)s")
     parser.add_argument("--only", choices=LOADS, action="append", help="measure this load; may be repeated")
     parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")
+    parser.add_argument("--publish", action="store_true", help=PUBLISH_HELP)
     given = parser.parse_args()
+    if given.publish and given.source:
+        parser.error("only this checkout's results are published: omit --source")
     if given.rounds < 1 or not 1 <= given.seconds <= 600:
         parser.error("--rounds must be at least 1, and --seconds between 1 and 600")
     if given.source and not (given.source / "roles/data_format").is_dir():

@@ -25,6 +25,7 @@ from harness import data_directory, run
 from load import CONNECTIONS
 from measure import TURN_SEC, TURNS, DistantRound, Round, blaming, measure, measure_distant
 from report import ETCD, HOLDFAST, SOURCE, report, report_distant
+from tables import PUBLISH_HELP, show
 from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 from waiting import WaitingRound, measure_waiting, report_waiting
 
@@ -59,18 +60,21 @@ def benchmark(given: argparse.Namespace) -> None:
                 fresh = {name: new(directories.enter_context(data_directory())) for name, new in systems.items()}
                 for name, measured in measure(fresh, given.only, given.seconds, turns).items():
                     rounds[name].append(measured)
+    cores = len(os.sched_getaffinity(0))
     if waiting:
-        report_waiting(waiting)
-        return
-    print(
-        f"{len(os.sched_getaffinity(0))} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
-        f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
-    )
-    if distant:
-        report_distant(distant)
+        print(f"{cores} cores. Medians of {given.rounds} rounds.")
+        tables = report_waiting(waiting)
     else:
-        print(f"Peaks and their ratios are from {given.rounds * turns} turns of {min(given.seconds, TURN_SEC):g} s.")
-        report(rounds)
+        print(
+            f"{cores} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
+            f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
+        )
+        if not distant:
+            print(
+                f"Peaks and their ratios are from {given.rounds * turns} turns of {min(given.seconds, TURN_SEC):g} s."
+            )
+        tables = report_distant(distant) if distant else report(rounds)
+    show(tables, given.publish, given.rounds, given.seconds)
 
 
 def _round_trips(text: str) -> list[float]:
@@ -93,7 +97,10 @@ def _arguments() -> argparse.Namespace:
         "--rtt", type=_round_trips, metavar="MS,...", help="instead measure latency and contention across three zones"
     )
     parser.add_argument("--waiting", action="store_true", help="instead compare long polls with polling")
+    parser.add_argument("--publish", action="store_true", help=PUBLISH_HELP)
     given = parser.parse_args()
+    if given.publish and (given.quick or given.source or given.workers or given.v1):
+        parser.error("only the defaults are published: omit --quick, --source, --workers and --v1")
     if given.quick:
         given.rounds, given.seconds = 1, 0.5
     given.only = given.only.split(",")

@@ -14,6 +14,7 @@ from statistics import median
 
 from idle_waiters import idle_cores
 from load import BenchmarkError
+from tables import Table
 from targets import KEYS, ROOT, TOKEN, VALUE, System
 
 sys.path.append(str(ROOT / "client/src"))
@@ -49,12 +50,12 @@ def measure_waiting(system: System, seconds: float) -> WaitingRound:
     return {name: (polling[name], waiting[name]) for name in polling}
 
 
-def report_waiting(rounds: list[WaitingRound]) -> None:
-    print(f"{len(os.sched_getaffinity(0))} cores. Medians of {len(rounds)} rounds.\n")
-    print("| figure | polling | long polls | ratio |\n| --- | ---: | ---: | ---: |")
+def report_waiting(rounds: list[WaitingRound]) -> Iterator[Table]:
+    rows = []
     for name in rounds[0]:
         polling, waiting = map(median, zip(*(each[name] for each in rounds), strict=True))
-        print(f"| {name} | {polling:.0f} | {waiting:.0f} | {waiting / polling:.3f} |")
+        rows.append([name, f"{polling:.0f}", f"{waiting:.0f}", f"{waiting / polling:.3f}"])
+    yield Table(["figure", "polling", "long polls", "ratio"], rows, "waiting")
 
 
 def _figures(client: Client, follow: Follow, poll: float | None, seconds: float) -> dict[str, float]:
