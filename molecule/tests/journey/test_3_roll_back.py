@@ -35,7 +35,7 @@ def test_a_token_is_revoked_after_the_rollback(user, tmp_path):
     assert statuses() == {404}
     user.run_cli("token", "add", "successor", "--role=read", "-i", "mine")
     user.run_cli("token", "revoke", "read", "-i", "mine")
-    with measured(user, tmp_path, figure="" if FROM_0_2 else "revoking a token after that rollback, with restarts"):
+    with measured(user, tmp_path, figure="" if FROM_0_2 else "revoking a token after that rollback"):
         user.run_cli("tokens", "-i", "mine")
     assert statuses() == {401}
     assert user.running_images() == {recall("version")["images"]["app"]}
