@@ -1,5 +1,8 @@
 """After the rollback, the service is upgraded again."""
 
+import re
+import shlex
+
 import pytest
 
 from tests.support.lab.background_load import assert_no_write_lost
@@ -10,10 +13,12 @@ from tests.support.lab.own_servers import SITE
 pytestmark = pytest.mark.usefixtures("load")
 
 
-def test_the_second_upgrade_fails_no_request(user, tmp_path):
+def test_site_keeps_the_release_and_suggests_a_retry_which_fails_no_request(user, tmp_path):
     user.run_cli("token", "add", "read", "--role=read", "-i", "mine")  # the later parts use this name
     with measured(user, tmp_path):
-        user.run_cli(*SITE)
+        retry = re.search(r"holdfast-deploy (run deploy .*)", user.run_cli(*SITE))[1]
+        assert user.running_images() == {recall("version")["images"]["app"]}
+        user.run_cli(*shlex.split(retry.replace("INVENTORY", "mine")))
 
 
 def test_the_new_version_serves_all_data_without_a_failover(user):

@@ -26,12 +26,13 @@
     __images_wanted: >-
       {{ images_list | map(attribute='name') | reject('in', __images_up_to_date) | reject('in', __images_rolled_back) }}
 
-- name: Report images that are skipped after a rollback
+- name: Warn about images that are skipped after a rollback
   ansible.builtin.debug:
     msg: >-
-      {{ item.key }} is not built: its sources are those of version {{ item.value.version }}, which was
-      rolled back at {{ item.value.left.at }} ({{ item.value.left.why }}). Hosts keep the recorded image.
-      To retry that version, run runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
+      WARNING: the hosts keep their {{ item.key }} image, because its new sources are those of version
+      {{ item.value.version }}, which was rolled back at {{ item.value.left.at }} ({{ item.value.left.why }}).
+      To retry that version, run:
+      holdfast-deploy run deploy -i INVENTORY -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
   loop: "{{ __images_rolled_back | dict2items | rejectattr('key', 'in', __images_up_to_date) }}"
   loop_control:
     label: "{{ item.key }}"
