@@ -26,6 +26,6 @@
 - name: Report overridden daemon settings
   ansible.builtin.debug:
     msg: >-
-      Holdfast overrode {{ __docker_engine_replaced | to_json }} in /etc/docker/daemon.json.
-      A backup of the file is in the same directory.
+      WARNING: Holdfast overrode {{ __docker_engine_replaced | to_json }} in /etc/docker/daemon.json on
+      {{ inventory_hostname }}. A backup of the file is in the same directory.
   when: __docker_engine_replaced | length > 0
