@@ -1,5 +1,7 @@
 """The service is rolled back to the earlier release, and can still be operated."""
 
+import re
+
 import pytest
 
 from tests.support.lab.access import PORTS
@@ -31,9 +33,11 @@ def test_a_token_is_revoked_after_the_rollback(user, tmp_path):
         urls = [f"{edge[mode]}/read/no-such-key" for edge in user.edges for mode in PORTS] * 2
         return {user.client(None).get(url, headers=headers, timeout=5).status_code for url in urls}
 
-    headers = {"Authorization": f"Bearer {user.token('read')}"}
+    tokens = user.state_directory / "tokens"
+    headers = {"Authorization": f"Bearer {(tokens / 'read').read_text().strip()}"}
     assert statuses() == {404}
-    user.run_cli("token", "add", "successor", "--role=read", "-i", "mine")
+    output = user.run_cli("token", "add", "successor", "--role=read", "-i", "mine")
+    (tokens / "successor").write_text(re.search(r"(?m)^[\w-]{32,}$", output)[0])
     user.run_cli("token", "revoke", "read", "-i", "mine")
     with measured(user, tmp_path, figure="" if FROM_0_2 else "revoking a token after that rollback"):
         user.run_cli("tokens", "-i", "mine")

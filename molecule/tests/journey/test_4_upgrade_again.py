@@ -14,7 +14,6 @@ pytestmark = pytest.mark.usefixtures("load")
 
 
 def test_site_keeps_the_release_and_suggests_a_retry_which_fails_no_request(user, tmp_path):
-    user.run_cli("token", "add", "read", "--role=read", "-i", "mine")  # the later parts use this name
     with measured(user, tmp_path):
         retry = re.search(r"holdfast-deploy (run deploy .*)", user.run_cli(*SITE))[1]
         assert user.running_images() == {recall("version")["images"]["app"]}

@@ -62,7 +62,7 @@ def test_old_secrets_are_refused_after_the_drop_stage(user):
         assert old.redis("lab-a1", account, old.current(name)) == "OK"
     assert {entry["name"]: entry["sha256"] for entry in user.vault()["vault_app_api_tokens"]} == {
         name: hashlib.sha256((user.state_directory / "tokens" / name).read_bytes()).hexdigest()
-        for name in (*old.tokens, "successor", "runbooks")
+        for name in ("successor", "write", "admin", "runbooks")
     }
     assert_no_failover(user)
 

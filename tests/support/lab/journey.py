@@ -39,8 +39,9 @@ class Operator(Installed):
         super().__init__(PLACE / "control")
         self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic is installed there
         self.ca_file = str(PLACE / "ca.pem")
-        self.data["token_files"] = {role: str(self.state_directory / "tokens" / role) for role in ("read", "admin")}
-        self.data["token_files"]["write"] = str(PLACE / "write")
+        tokens = self.state_directory / "tokens"  # after the rollback, `successor` replaces the token `read`
+        files = {"read": tokens / "successor", "write": PLACE / "write", "admin": tokens / "admin"}
+        self.data["token_files"] = {role: str(file) for role, file in files.items()}
 
     def hands_out_the_token(self) -> None:
         shutil.copy(self.state_directory / "tokens/write", PLACE)
