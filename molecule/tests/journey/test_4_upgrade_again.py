@@ -18,6 +18,7 @@ def test_site_keeps_the_release_and_suggests_a_retry_which_fails_no_request(user
         retry = re.search(r"holdfast-deploy (run deploy .*)", user.run_cli(*SITE))[1]
         assert user.running_images() == {recall("version")["images"]["app"]}
         user.run_cli(*shlex.split(retry.replace("INVENTORY", "mine")))
+        user.run_cli(*SITE)  # updates the backup containers
 
 
 def test_the_new_version_serves_all_data_without_a_failover(user):
