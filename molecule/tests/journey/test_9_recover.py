@@ -125,6 +125,7 @@ def test_the_repository_gets_three_days_of_earlier_backups():
     kit = kit_page.parse((PLACE / "kit.ini").read_text(), "kit.ini")
     for host in ZONES:
         History(recall("server").repositories / host, kit["repository_password"]).prepend(PLACE / "history" / host)
+    recall("server").own_files()
     remember("files", stored_files())
 
 

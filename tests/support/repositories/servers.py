@@ -138,11 +138,15 @@ class Sshd(Server):
             known.write(new_key(place / "key") + "\n")
         return {"ssh_key": (place / "key").read_text(), "host_keys": [self.public]}
 
-    def start(self) -> None:
-        owner = pwd.getpwnam(USER)
+    def own_files(self) -> None:
+        """Give the server the files that a test has written as root."""
         for path in [self.place, *self.place.rglob("*")]:
             with contextlib.suppress(FileNotFoundError):  # a client that is still connected may remove its lock
-                os.chown(path, owner.pw_uid, owner.pw_gid)
+                shutil.chown(path, USER, pwd.getpwnam(USER).pw_gid)
+
+    def start(self) -> None:
+        self.own_files()
+        owner = pwd.getpwnam(USER)
         command = [str(self.programs / "sbin/sshd"), "-D", "-e", "-f", str(self.place / "sshd_config")]
         self._run(command, user=owner.pw_uid, group=owner.pw_gid, extra_groups=[])
 
