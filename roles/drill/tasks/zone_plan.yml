@@ -16,6 +16,21 @@
     quiet: true
   run_once: true
 
+# A zone that has just come back, as after a drill, may hand its requests over for a minute. Those in flight to the
+# drilled zone would fail. A handover that lasts longer is part of what the drill measures.
+- name: Wait up to 90 seconds for handovers to end
+  ansible.builtin.uri:
+    url: "{{ item }}/health"
+    validate_certs: false  # the host's own edge, whose certificate may be for another name
+    use_proxy: false
+    timeout: 5
+  loop: "{{ drill_health_urls }}"
+  register: __drill_handover
+  failed_when: false  # the plan reports an edge that failed
+  until: "'handover' not in __drill_handover.server_timing | default('') or __drill_handover.attempts > 30"
+  retries: 31
+  delay: 3
+
 - name: Read the nodes' status from each zone
   ansible.builtin.command: holdfast region status
   register: __drill_status

@@ -1,11 +1,14 @@
 """Edges check each other over TLS 1.2, but forward over TLS 1.3: a real HAProxy, and a fake edge of another zone."""
 
 import http.client
+import socket
 import ssl
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+
+import pytest
 
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
 from tests.support.local_servers import certificate, create_ca, free_port, listens
@@ -20,7 +23,9 @@ class Peer(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None:
+@pytest.fixture
+def edge(tmp_path: Path):
+    """Yield a function that sends GET to an edge without ready instances, and the edge's peer."""
     create_ca(tmp_path)
     client = certificate(tmp_path, "edge.b1")
     files = (tmp_path / "edge.b1").rename(tmp_path / "tls")
@@ -38,17 +43,32 @@ def test_forwarding_follows_the_checks_and_keeps_tls_1_3(tmp_path: Path) -> None
     config, ports = on_loopback(rendered, tmp_path, down, free_port)
     (tmp_path / "haproxy.cfg").write_text(config)
 
-    def read() -> int:
+    def get(path: str) -> http.client.HTTPResponse:
         connection = http.client.HTTPSConnection("127.0.0.1", ports[5001], context=client, timeout=15)
-        connection.request("GET", "/read/k", headers={"Connection": "close"})
-        return connection.getresponse().status
+        connection.request("GET", path, headers={"Connection": "close"})
+        return connection.getresponse()
 
-    with peer, subprocess.Popen([HAPROXY, "-db", "-f", tmp_path / "haproxy.cfg"]) as edge:
+    with peer, subprocess.Popen([HAPROXY, "-db", "-f", tmp_path / "haproxy.cfg"]) as haproxy:
         try:
             wait_for("the edge listens", lambda: listens(ports[5001]))
-            for peer.health in (200, 503, 200):
-                wait_for("the edge follows its peer's health", lambda: read() == peer.health)
+            yield get, peer
         finally:
-            edge.kill()
+            haproxy.kill()
             peer.shutdown()
+
+
+def test_forwarding_follows_the_checks_and_keeps_tls_1_3(edge) -> None:
+    get, peer = edge
+    for peer.health in (200, 503, 200):
+        wait_for("the edge follows its peer's health", lambda: get("/read/k").status == peer.health)
     assert peer.seen == {("/health", "TLSv1.2"), ("/read/k", "TLSv1.3")}
+
+
+def test_health_shows_a_handover(edge, tmp_path: Path) -> None:
+    get, _ = edge
+    for weight, header in ((1, "handover"), (0, None)):
+        with socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(str(tmp_path / "admin.sock"))
+            admin.sendall(f"set weight cp_faster_zones/edge_b {weight}\n".encode())
+            assert admin.recv(1000).strip() == b""
+        assert get("/health").getheader("Server-Timing") == header
