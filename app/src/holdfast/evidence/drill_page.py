@@ -34,8 +34,8 @@ VERDICTS = {
 def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> str:
     if evaluation.unstarted and evaluation.exit_code == NOT_MEASURED:  # otherwise the baseline found a violation
         measurement = None
-    kind = "Drill" if drill.drill else "Run"
-    head = f"{drill.runbook} {kind.lower()}, {day(drill.started)}"
+    name = f"{drill.runbook.removesuffix('_drill')} drill" if drill.drill else f"{drill.runbook} run"
+    head = f"{name}, {day(drill.started)}"
     body: list[Child] = [
         tag("p", tag("a", "All runs", href="../index.html"), class_="soft"),
         tag("h1", head),
