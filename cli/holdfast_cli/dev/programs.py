@@ -56,7 +56,8 @@ def prepare_quick(report: Report) -> str:
 
 def _fallback_redis(report: Report) -> None:
     """Unpack this Debian release's Redis. It decides from its program name whether to run as the server."""
-    files = machine.unpacked(report, "redis-tools", libraries=("libatomic1", "libjemalloc2", "liblzf1"))
+    libraries = ("libatomic1", "libjemalloc2", "liblzf1")
+    files = machine.unpacked(report, "redis-tools", libraries=libraries, name="redis-fallback")
     search = ":".join(str(library.parent) for library in files.glob("usr/lib/*/libjemalloc.so.2"))
     programs = {"redis-server": "redis-check-rdb", "redis-check-aof": "redis-check-rdb", "redis-cli": "redis-cli"}
     staged = FALLBACKS.with_suffix(".new")

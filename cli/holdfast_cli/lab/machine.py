@@ -103,12 +103,13 @@ def _package_lists(report: Report, suite: str) -> tuple[tempfile.TemporaryDirect
     return cache, apt
 
 
-def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str, ...] = ()) -> Path:
+def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str, ...] = (), name: str = "") -> Path:
     """Extract a Debian package and the packages in `libraries` without installing them, and return the directory.
 
-    For packages whose service must not start here, or that come from another Debian release.
+    For packages whose service must not start here, or that come from another Debian release. `name` tells a second
+    copy of a package from the first.
     """
-    directory = paths.VENV / "debian" / package
+    directory = paths.VENV / "debian" / (name or package)
     if directory.exists():
         return directory
     cause = f"Debian's package {package} could not be fetched"
