@@ -63,7 +63,7 @@ def benchmark(given: argparse.Namespace) -> None:
     cores = len(os.sched_getaffinity(0))
     if waiting:
         print(f"{cores} cores. Medians of {given.rounds} rounds.")
-        tables = report_waiting(waiting)
+        tables = [report_waiting(waiting)]
     else:
         print(
             f"{cores} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",

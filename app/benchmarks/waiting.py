@@ -50,12 +50,12 @@ def measure_waiting(system: System, seconds: float) -> WaitingRound:
     return {name: (polling[name], waiting[name]) for name in polling}
 
 
-def report_waiting(rounds: list[WaitingRound]) -> Iterator[Table]:
+def report_waiting(rounds: list[WaitingRound]) -> Table:
     rows = []
     for name in rounds[0]:
         polling, waiting = map(median, zip(*(each[name] for each in rounds), strict=True))
         rows.append([name, f"{polling:.0f}", f"{waiting:.0f}", f"{waiting / polling:.3f}"])
-    yield Table(["figure", "polling", "long polls", "ratio"], rows, "waiting")
+    return Table(["figure", "polling", "long polls", "ratio"], rows, "waiting")
 
 
 def _figures(client: Client, follow: Follow, poll: float | None, seconds: float) -> dict[str, float]:

@@ -12,6 +12,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 
 from tests.support import ROOT
 from tests.support.lab.access import PORTS
+from tests.support.lab.armed import auto
 from tests.support.lab.clients import kv_client
 from tests.support.lab.installed_release import ZONES, Installed
 from tests.support.lab.own_servers import SERVERS
@@ -69,11 +70,8 @@ class Operator(Installed):
         return {image for name in ZONES for image in self.host(name).check_output(command).split()}
 
     def wait_until_armed(self, action: str = "status") -> None:
-        def armed(done) -> bool:
-            return json.loads(done.stdout or "{}").get("state") == "armed"
-
-        done = last_answer(120, lambda: self.host("lab-a1").run(f"holdfast region auto {action}"), armed, pause=1)
-        assert armed(done), done.stdout + done.stderr
+        status = last_answer(120, lambda: auto(self, "east", action), lambda one: one.get("state") == "armed", pause=1)
+        assert status.get("state") == "armed", status
 
     def arms(self) -> None:
         self.wait_until_armed("on")
