@@ -140,7 +140,7 @@ GROUPS = {
         "automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]
     ),
     "auto_quiet": with_witness(
-        "no false failover under faults and a rollout; a manual failover that claims", automatic("not timed")
+        "no false failover under faults and changes; a manual failover that claims", automatic("not timed")
     ),
     "monitoring": on_new_lab(
         "scraping, notifications, health during an outage", proof("monitoring", "paging", "health_during_outage")

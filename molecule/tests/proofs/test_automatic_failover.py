@@ -118,6 +118,13 @@ def test_cpu_saturation_causes_no_failover(lab):
             process.wait()
 
 
+@pytest.mark.parametrize("stage", ["use", "drop"])
+def test_rotating_only_the_redis_passwords_causes_no_failover(lab, stage):
+    with no_failover(lab):
+        rotations.runbook("rotate_secrets", stage=stage, confirm=stage, only="redis")
+
+
+# Keep this test after the rotation: it leaves the hosts running a version that is not in the inventory.
 def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})
