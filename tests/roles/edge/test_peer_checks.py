@@ -51,6 +51,7 @@ def edge(tmp_path: Path):
     with peer, subprocess.Popen([HAPROXY, "-db", "-f", tmp_path / "haproxy.cfg"]) as haproxy:
         try:
             wait_for("the edge listens", lambda: listens(ports[5001]))
+            assert get("/unknown").status == 404  # HAProxy answers only once it has bound its admin socket too
             yield get, peer
         finally:
             haproxy.kill()
