@@ -1,5 +1,5 @@
-# The names released in f06a5c5, 78c018f, 76714929 (0.2.0), f1c6e9dd (0.3.0) and 0.4.0. Never remove one: to rename
-# something, keep the old name as an alias. At a release, add the new names from the output of
+# The names released in f06a5c5, 78c018f, 76714929 (0.2.0), f1c6e9dd (0.3.0), 5821e37e (0.4.0) and 0.5.0. Never remove
+# one: to rename something, keep the old name as an alias. At a release, add the new names from the output of
 # `PYTHONPATH=app/src:cli:client/src:lib python tests/support/public_names.py`. Leave out its false matches among events
 # and metrics, playbooks that start with `_`, and the role variables and derived values under `inventory`.
 alerts: >-
@@ -7,12 +7,13 @@ alerts: >-
   CertificateAuthorityEnds CertificateEnds CertificateEndsThisWeek CertificateRenewalFails CertificateSupplyLow
   CircuitBreakerOpen ClientsUseClosedRegion ConnectionFailures DiskFills DiskNearlyFull DrillOverdue EdgeDown
   EdgeNearlyFull EntriesOfTheFuture ErrorBudgetBurns FailedOver FailoverNotArmed FailoverRefused HighErrorRate
-  HighStaleness HostClockNotKept HostDown ImageUpdatesPending JobMissing LeaseExpired LogBlocked LogForwardingFails
-  LogsNotArriving MonitoringBroken NameServerDown NameServersDisagree NoRegionServes NoStandby NodeClockWrong
-  NodeDamaged NodeDiskWriteFailed NodeDown NodeDownForADay NodeMemoryCritical NodeMemoryNearlyFull NodeNotVerified
-  NodeNotVoting OtherDiskNearlyFull PublicNamesGone QuorumAtRisk QuorumLost RebootPending RegionNotSettled RegionUnseen
-  RestoreNotVerified ServiceDown SlowRequests StandbyBehind TargetDown TokensOutdated TwoRegionsAtOneEpoch
-  TwoRegionsServe TwoValuesOneVersion UnitFailed UpkeepOverdue Watchdog ZoneNotReady ZoneSlow
+  HighStaleness HostClockNotKept HostDown HostDrift HostDriftCritical ImageUpdatesPending JobMissing LeaseExpired
+  LogBlocked LogForwardingFails LogsNotArriving MonitoringBroken NameServerDown NameServersDisagree NoRegionServes
+  NoStandby NodeClockWrong NodeDamaged NodeDiskWriteFailed NodeDown NodeDownForADay NodeMemoryCritical
+  NodeMemoryNearlyFull NodeNotVerified NodeNotVoting OtherDiskNearlyFull PublicNamesGone QuorumAtRisk QuorumLost
+  RebootPending RegionNotSettled RegionUnseen RestoreNotVerified ServiceDown SlowRequests StandbyBehind TargetDown
+  TokensOutdated TwoRegionsAtOneEpoch TwoRegionsServe TwoValuesOneVersion UnitFailed UpkeepOverdue Watchdog ZoneNotReady
+  ZoneSlow
 bin: control drills holdfast-deploy lab quickstart test vault-password
 bin/drills: --count --json --keys --writes-per-second
 bin/lab: --version create delay down drill reset ssh status up
@@ -186,13 +187,13 @@ metrics: >-
   holdfast_certificate_public_start_timestamp_seconds holdfast_certificate_supply_end_timestamp_seconds
   holdfast_data_format holdfast_drill_broken_records holdfast_drill_last_run_success
   holdfast_drill_last_run_timestamp_seconds holdfast_drill_last_success_timestamp_seconds
-  holdfast_drill_loss_window_seconds holdfast_drill_rpo_seconds holdfast_drill_rto_seconds
-  holdfast_image_updates_pending_since_timestamp_seconds holdfast_logs_forwarded_timestamp_seconds
-  holdfast_logs_last_line_timestamp_seconds holdfast_max_data_format holdfast_reboot_pending_since_timestamp_seconds
-  holdfast_tokens_info holdfast_upkeep_expected_since_timestamp_seconds holdfast_upkeep_last_success_timestamp_seconds
-  log_bytes_waiting log_lines_dropped_total lww_conflicts_total node_clock_good node_clock_offset_ms node_damaged
-  node_verified_timestamp_seconds node_voting rate_limiter_shared region_peer_epoch
-  region_replication_heartbeat_timestamp_seconds region_replication_heartbeat_unchanged_seconds
+  holdfast_drill_loss_window_seconds holdfast_drill_rpo_seconds holdfast_drill_rto_seconds holdfast_host_differences
+  holdfast_host_inspection_timestamp_seconds holdfast_image_updates_pending_since_timestamp_seconds
+  holdfast_logs_forwarded_timestamp_seconds holdfast_logs_last_line_timestamp_seconds holdfast_max_data_format
+  holdfast_reboot_pending_since_timestamp_seconds holdfast_tokens_info holdfast_upkeep_expected_since_timestamp_seconds
+  holdfast_upkeep_last_success_timestamp_seconds log_bytes_waiting log_lines_dropped_total lww_conflicts_total
+  node_clock_good node_clock_offset_ms node_damaged node_verified_timestamp_seconds node_voting rate_limiter_shared
+  region_peer_epoch region_replication_heartbeat_timestamp_seconds region_replication_heartbeat_unchanged_seconds
   region_replication_lag_seconds region_replication_link_up region_settled tombstones_collected_total tombstones_waiting
 playbooks: >-
   backup health hosts images leftovers monitoring names ports preflight prune_images records secrets site test_alert
@@ -349,8 +350,8 @@ role safeguards: wait_seconds
 role slow: back client out round_trip_ms wait_seconds
 role slow entry points: look main plan preflight tell verify
 role upkeep: >-
-  addresses boot_seconds host names_seconds nodes only_here ready_seconds reboot region regions restart_command
-  succeeded urls work zone
+  addresses boot_seconds host names_seconds nodes only_here poweroff_seconds ready_seconds reboot region regions
+  restart_command succeeded urls work zone
 role upkeep entry points: >-
   back before begin chosen done drain look main monitor others preflight replacement restart update updates
 role verify: >-
