@@ -8,8 +8,8 @@
     set -e
     systemctl restart docker
     for network in $(docker network ls --quiet --filter label=com.docker.compose.project=holdfast); do
-      for mode in /sys/class/net/br-"$network"/brif/*/hairpin_mode; do
-        if [ -w "$mode" ]; then echo 1 > "$mode"; fi
+      for port in /sys/class/net/br-"$network"/brif/*; do
+        bridge link set dev "${port##*/}" hairpin on || true  # the network may be empty, or a container just gone
       done
     done
     if [ -n "$(docker ps --quiet)" ]; then sleep 5; fi

@@ -30,6 +30,6 @@ def test_docker_restarts_on_one_host_at_a_time(tmp_path):
 
     Stub(tmp_path / "systemctl", {"restart docker": step})
     Stub(tmp_path / "sleep", {"5": step, "0": ""})  # Ansible appends sleep 0 to its commands
-    Stub(tmp_path / "docker", {"ps --quiet": "0123456789ab"})
+    Stub(tmp_path / "docker", {"ps --quiet": "0123456789ab", "network ls *": ""})
     succeeded(run_play(tmp_path, PLAY, hosts={"a": {}, "b": {}, "c": {}}, PATH=f"{tmp_path}:{os.environ['PATH']}"))
     assert events == ["begin", "end"] * 6, "two steps per host: the restart, and the wait for the service to reconnect"
