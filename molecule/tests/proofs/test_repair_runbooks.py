@@ -104,7 +104,7 @@ def test_slow_node_is_identified_stopped_and_restarted(lab):
     wait_until_ready(lab)
     assert "Nothing is slow now" in passed("find_slow")
     host, part = lab.host("lab-b1"), "lab-b1/db_g2"
-    host.check_output("docker update --cpus 0.02 db_g2")
+    host.check_output("docker update --cpus 0.01 db_g2")  # on a fast CPU, twice that almost keeps up with the probe
     try:
         output = passed("find_slow")
         assert f"The node {part} is slow" in output and f"-e out={part}" in output, output[-6000:]
