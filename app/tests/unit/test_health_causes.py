@@ -109,5 +109,9 @@ def test_a_consequence_stands_alone_if_its_cause_is_ignored() -> None:
 
 @pytest.mark.parametrize(("idle", "expected"), [("09", True), ("01", False), ("29", False)])
 def test_a_host_is_partly_connected_if_only_some_nodes_hear_from_it(idle: str, expected: bool) -> None:
-    lists = [[{"addr": "192.0.2.2:9", "idle": seconds}, {"addr": "192.0.2.22:9", "idle": "0"}] for seconds in idle]
+    irrelevant = [
+        {"addr": "192.0.2.22:9", "idle": "0", "cmd": "evalsha"},
+        {"addr": "192.0.2.2:8", "idle": "0", "cmd": "xread"},  # its timeout has just expired
+    ]
+    lists = [[{"addr": "192.0.2.2:9", "idle": seconds, "cmd": "evalsha"}, *irrelevant] for seconds in idle]
     assert partly_connected("192.0.2.2", lists) == expected
