@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 from holdfast.probe import schedule
@@ -17,6 +18,7 @@ from tests.support.service.cluster import TOKENS, Cluster, free_port
 from tests.support.service.pki import authority, certificate
 
 HOLDFAST = ["env", f"PYTHONPATH={ROOT}/app/src", sys.executable, "-m", "holdfast"]
+LATE_WRITE = Path(__file__).with_name("scripts") / "late_write.py"
 
 
 class Site:
@@ -97,6 +99,15 @@ def test_deferred_keys_stay_in_check_mode_and_without_credentials_or_a_route(sit
         assert "WARNING" in site.play(run, "remove_keys", **obstacle)
     assert site.runs_with_keys()
     site.play(run, "remove_keys")
+    assert not site.runs_with_keys()
+
+
+@pytest.mark.long
+def test_a_rollback_removes_a_write_that_arrives_after_its_attempt_has_failed(site, tmp_path):
+    program = [*HOLDFAST[:-2], str(LATE_WRITE), f"http://127.0.0.1:{site.apps['ap'].port}", f"{site.place}/token"]
+    no_monitors = {"monitoring_asked": [], "monitoring_ca_file": "", "monitoring_password": ""}
+    site.play(tmp_path, "rolled_back", __drill_python=program, **no_monitors)
+    assert (tmp_path / "written_late").exists()
     assert not site.runs_with_keys()
 
 
