@@ -14,7 +14,8 @@
   vars:
     __drill_out: "{{ drill_directory }}/verify.jsonl"
     __drill_client_options: [--rate=10, --read-rate=10, --duration=2, --remove-keys, "--out={{ __drill_out }}"]
-    __drill_deferral: "{{ ['--defer-removal'] if drill_defer_key_removal | bool else [] }}"
+    __drill_deferral: >-
+      {{ ['--defer-removal'] if __drill_client_keeps_keys | default(drill_defer_key_removal | bool) else [] }}
   register: __drill_seen
   delegate_to: localhost
   become: false

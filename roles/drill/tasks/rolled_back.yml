@@ -3,7 +3,7 @@
   ansible.builtin.import_tasks: client.yml
   vars:
     __drill_client_retries: 60  # hosts may have only just booted
-    drill_defer_key_removal: true  # a write that timed out at a starting instance is applied once that serves
+    __drill_client_keeps_keys: true  # a write that timed out at a starting instance is applied once that serves
 
 - name: Remove the drill's keys
   ansible.builtin.import_tasks: remove_keys.yml
