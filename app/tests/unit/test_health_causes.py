@@ -107,11 +107,20 @@ def test_a_consequence_stands_alone_if_its_cause_is_ignored() -> None:
     assert causes(replace(report, findings=report.findings[1:])) == ["QuorumAtRisk"]
 
 
+def client(addr: str, idle: str = "0", cmd: str = "evalsha", flags: str = "N") -> dict[str, str]:
+    return {"addr": addr, "idle": idle, "cmd": cmd, "flags": flags}
+
+
 @pytest.mark.parametrize(("idle", "expected"), [("09", True), ("01", False), ("29", False)])
 def test_a_host_is_partly_connected_if_only_some_nodes_hear_from_it(idle: str, expected: bool) -> None:
     irrelevant = [
-        {"addr": "192.0.2.22:9", "idle": "0", "cmd": "evalsha"},
-        {"addr": "192.0.2.2:8", "idle": "0", "cmd": "xread"},  # its timeout has just expired
+        client("192.0.2.22:9"),
+        client("192.0.2.2:8", cmd="xread"),  # its timeout has just expired
     ]
-    lists = [[{"addr": "192.0.2.2:9", "idle": seconds, "cmd": "evalsha"}, *irrelevant] for seconds in idle]
+    lists = [[client("192.0.2.2:9", idle=seconds), *irrelevant] for seconds in idle]
     assert partly_connected("192.0.2.2", lists) == expected
+
+
+def test_the_stream_to_a_lost_replica_is_no_sign_of_life() -> None:
+    replica, poller = client("192.0.2.2:7", cmd="replconf", flags="S"), client("192.0.2.2:9", idle="5")
+    assert not partly_connected("192.0.2.2", [[replica, poller], [poller], [poller]])

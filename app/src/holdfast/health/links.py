@@ -32,7 +32,9 @@ def partly_connected(address: str, client_lists: Collection[Sequence[Mapping[str
     """Whether the host at ``address`` is sending commands to some nodes but not all, given each node's CLIENT LIST."""
 
     def active(client: Mapping[str, str]) -> bool:
-        if client["cmd"] == "xread":  # blocks, and Redis counts its reply as activity even if that never arrives
+        # Redis counts what it sends as activity, even if that never arrives. It sends unprompted to a replica (flag S),
+        # and when a blocking read ends.
+        if "S" in client["flags"] or client["cmd"] == "xread":
             return False
         return client["addr"].rpartition(":")[0].strip("[]") == address and int(client["idle"]) <= _ACTIVE_IDLE_SEC
 
