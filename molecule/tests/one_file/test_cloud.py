@@ -196,7 +196,7 @@ def test_both_name_servers_see_every_edge_of_the_active_region(user):
     """Reads the health state files, because a DNS answer proves nothing: gdnsd also returns every edge when all of them
     are down.
     """
-    expected = {f"{user.cloud.public[name]} => {'UP' if name in EAST else 'DOWN'}" for name in PLACES}
+    expected = {f"{user.cloud.public[name]} => {'UP' if name in EAST else 'DOWN/1'}" for name in PLACES}
     for name in user.watchers:
         assert set(user.host(name).check_output("cat /run/holdfast-dns/cp").splitlines()) == expected, name
 

@@ -53,7 +53,12 @@ def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outag
     report("UP", "UP")
     server = subprocess.Popen(["gdnsd", "-c", tmp_path, "start"])
     try:
-        for east, west, expected in (("UP", "UP", (EAST, 3)), ("DOWN", "UP", (WEST, 3)), ("DOWN", "DOWN", (EAST, 1))):
+        for east, west, expected in (
+            ("UP", "UP", (EAST, 3)),
+            ("DOWN", "UP", (WEST, 1)),  # also just after a switchover to east, until gdnsd reads the new results
+            ("UP", "DOWN", (EAST, 3)),
+            ("DOWN", "DOWN", (EAST, 1)),
+        ):
             report(east, west)
             wait_for(f"east {east}, west {west}", lambda expected=expected: answers() == [expected], seconds=20)
     finally:
