@@ -25,7 +25,7 @@ class Switchover:
         self.old, self.new, self.dns = FakeService(OLD, port), FakeService(NEW, port), Server([OLD], ttl=1)
         self.new.values, self.new.written = self.old.values, 10_000
         self.drill = LiveDrill(directory, f"--resolver=127.0.0.1:{self.dns.at.port}")
-        self.options = (f"--target=a=http://cp.kv.example:{port}", "--timeout=0.5", "--rate=5")
+        self.options = (f"--target=a=http://cp.kv.example:{port}", "--rate=5")
 
     def change_dns(self) -> None:
         self.drill.wait_for_writes(KEEP_ALIVE, 2)
@@ -45,7 +45,7 @@ def move(tmp_path: Path) -> Iterator[Switchover]:
 @pytest.mark.parametrize("closes", [True, False])
 def test_the_drill_passes_only_if_the_fenced_edge_closes_the_connection(move: Switchover, closes: bool) -> None:
     move.old.close_after_error = closes
-    with move.drill.running(*move.options):
+    with move.drill.running(*move.options, "--timeout=0.5"):
         move.change_dns()
         move.old.refuse = FENCED
         move.drill.wait_for_writes(POOLED, 3)
