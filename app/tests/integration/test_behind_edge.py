@@ -55,12 +55,16 @@ class Zone:
         if self.edge:
             wait_for("the edge uses it", lambda: self.stats()["cp_zone", f"app_cp_{number}"]["status"] == "UP")
 
-    def stats(self):
+    def command(self, line):
+        """The lines of HAProxy's response, or none if it does not listen yet."""
         with socket.socket(socket.AF_UNIX) as admin:
             if admin.connect_ex(str(self.directory / "admin.sock")):
-                return {}
-            admin.sendall(b"show stat\n")
-            return {(row["# pxname"], row["svname"]): row for row in csv.DictReader(admin.makefile())}
+                return []
+            admin.sendall(f"{line}\n".encode())
+            return admin.makefile().readlines()
+
+    def stats(self):
+        return {(row["# pxname"], row["svname"]): row for row in csv.DictReader(self.command("show stat"))}
 
     def total(self, field):
         """The sum of one of HAProxy's counters over all backends."""
@@ -114,6 +118,37 @@ def test_a_write_on_the_socket_is_audited_with_the_address_that_the_edge_saw(zon
 def test_a_client_that_is_still_uploading_gets_its_rejection(zone, token, status):
     for _ in range(3):
         assert zone.request("POST", "/write/large", b"v" * (8 << 20), token).status == status
+
+
+def test_an_ap_instance_at_a_cp_instances_address_gets_no_requests(shared, tmp_path_factory):
+    with running(shared, tmp_path_factory.mktemp("edge")) as zone:
+        zone.apps[1].stop()
+        wait_for("the edge notices", lambda: zone.stats()["cp_zone", "app_cp_1"]["status"] == "DOWN")
+        ap = shared.run("serve", "ap", LISTEN=zone.listen[1])
+        wait_for("the AP instance is ready", ap.ready)
+        wait_for("the edge checks it", lambda: zone.stats()["cp_zone", "app_cp_1"]["check_status"].startswith("L7"))
+        assert zone.stats()["cp_zone", "app_cp_1"]["check_status"] == "L7RSP"
+        assert zone.request("POST", "/write/swapped", b"v", headers=TO_FIRST).json["mode"] == "cp"
+
+
+@pytest.mark.parametrize(("mode", "other"), [("cp", "ap"), ("ap", "cp")])
+def test_an_instance_fails_an_older_edges_check_for_the_other_mode(shared, mode, other):
+    app = shared.run("serve", mode)
+    wait_for("the instance is ready", app.ready)
+    assert app.request("GET", "/health", headers={"Host": f"{mode}.edge"}).status == 200
+    refused = app.request("GET", "/health", headers={"Host": f"{other}.edge"})
+    assert (refused.status, refused.json["reason"]) == (503, "wrong_mode")
+
+
+@pytest.mark.parametrize("size", [1, 1_000_000], ids=["fast path", "full parser"])
+def test_an_ap_instance_refuses_a_cp_write_that_arrives_before_the_next_check(shared, tmp_path_factory, size):
+    with running(shared, tmp_path_factory.mktemp("edge"), LISTEN_SOCKET="") as zone:
+        ap = shared.run("serve", "ap")
+        wait_for("the AP instance is ready", ap.ready)
+        zone.command(f"disable health cp_zone/app_cp_1; set server cp_zone/app_cp_1 addr 127.0.0.1 port {ap.port}")
+        refused = zone.request("POST", "/write/misrouted", b"v" * size, headers=TO_FIRST)
+        assert (refused.status, refused.json["mode"], refused.code) == (503, "ap", "unavailable")
+        assert ap.read("misrouted").status == 404
 
 
 def test_a_draining_instance_still_accepts_on_its_socket(shared, tmp_path):

@@ -9,7 +9,7 @@ import subprocess
 import threading
 import time
 from contextlib import ExitStack, closing
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 
 import h2.connection
 import h2.events
@@ -20,17 +20,18 @@ import requests
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import VARIABLES, haproxy_config, on_loopback
+from tests.support.fake_instance import FakeInstance
 from tests.support.local_servers import free_port, listens
 from tests.support.waiting import wait_for
 
 
-class Service(BaseHTTPRequestHandler):
+class Service(FakeInstance):
     """A fake service.
 
     /read/<status> returns that status, /read/slow waits for `server.release`, and /read/broken never responds.
     """
 
-    def do_GET(self):
+    def read(self):
         key = self.path.rpartition("/")[2]
         if key == "broken":
             return
@@ -42,10 +43,7 @@ class Service(BaseHTTPRequestHandler):
             self.send_header("Holdfast-State", "none")
         self.end_headers()
 
-    do_LOCK = do_UNLOCK = do_GET  # noqa: N815
-
-    def log_message(self, *_):
-        pass
+    do_LOCK = do_UNLOCK = read  # noqa: N815
 
 
 class Edge:

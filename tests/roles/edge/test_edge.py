@@ -17,6 +17,7 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
+from tests.support.fake_instance import FakeInstance
 from tests.support.local_servers import free_port
 from tests.support.programs import succeeded
 from tests.support.waiting import wait_for
@@ -25,22 +26,19 @@ from tests.support.waiting import wait_for
 DNS_HOLD_SECONDS = 30
 
 
-class Service(http.server.BaseHTTPRequestHandler):
+class Service(FakeInstance):
     """A fake service that passes health checks, but closes the connection instead of responding to a write."""
 
     protocol_version = "HTTP/1.1"
 
-    def do_GET(self) -> None:
+    def read(self) -> None:
         self.send_response(200)
         self.send_header("Content-Length", "2")
         self.end_headers()
         self.wfile.write(b"ok")
 
-    def do_POST(self) -> None:
+    def do_POST(self) -> None:  # noqa: N802
         self.close_connection = True
-
-    def log_message(self, *_: object) -> None:
-        pass
 
 
 class Resolver(socketserver.BaseRequestHandler):

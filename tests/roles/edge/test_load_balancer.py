@@ -17,6 +17,7 @@ import pytest
 from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import haproxy_config, on_loopback
+from tests.support.fake_instance import FakeInstance
 from tests.support.local_servers import free_port
 from tests.support.waiting import wait_for
 
@@ -33,17 +34,14 @@ VARIABLES = {
 FORGED = {"X-Forwarded-For": "127.9.9.9", "X-Holdfast-Forwarded-By": "b"}
 
 
-class Service(http.server.BaseHTTPRequestHandler):
+class Service(FakeInstance):
     """A fake service that responds with the client address that the real one would rate-limit and audit."""
 
-    def do_GET(self):
+    def read(self):
         # the real service has no /health/zone; the edge must handle it
         self.send_response(404 if self.path == "/health/zone" else 200)
         self.end_headers()
         self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
-
-    def log_message(self, *_):
-        pass
 
 
 @pytest.fixture(scope="module")

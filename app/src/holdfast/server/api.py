@@ -88,7 +88,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
     @serves(routes.HEALTH)
     def health() -> ResponseReturnValue:
-        return _response(readiness.ready(runtime))
+        return _response(readiness.ready(runtime, request.headers.get("Host")))
 
     @serves(routes.LIVE)
     def live() -> ResponseReturnValue:

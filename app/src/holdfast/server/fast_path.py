@@ -88,7 +88,6 @@ def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, by
     from .readiness import live, ready
     from .request import Request
 
-    checks = {HEALTH.path: ready, LIVE.path: live}
     trusted_proxies = runtime.settings.trusted_proxy_count
 
     def client(header: str, peer: str) -> str:
@@ -99,7 +98,7 @@ def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, by
     def handle(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
         route = head.route
         if route is None:
-            return checks[head.target](runtime)
+            return ready(runtime, head.headers["host"]) if head.target == HEALTH.path else live(runtime)
         forwarded = head.headers.get("x-forwarded-for")
         if forwarded is not None and trusted_proxies:
             peer = client(forwarded, peer)

@@ -342,6 +342,7 @@ def _schemas(mode: str) -> dict[str, Any]:
                 "reason": {
                     "enum": [
                         "draining",
+                        "wrong_mode",
                         "log_blocked",
                         "fenced",
                         "two_regions",

@@ -123,6 +123,8 @@ class Operations:
         return failed(self._mode, error)
 
     def _serve(self, request: Request, context: _Context) -> Response:
+        if request.header("x-holdfast-mode") not in (None, self._mode):
+            raise Unavailable(f"the request reached an instance in {self._mode.upper()} mode, and was not executed")
         route = request.route
         context.token = self.tokens.identify(request.header("authorization"), basic=route is TFSTATE)
         if context.token is None or not self._region_closed():

@@ -8,9 +8,13 @@ from ..errors import STORE_FULL
 from .responses import Response, default_headers, json_response
 from .runtime import Runtime
 
+#: The Host header of an edge's check for the other mode. Edges up to 0.4.0 accept a ready instance of either mode.
+_MISDIRECTED_HOST = {"cp": "ap.edge", "ap": "cp.edge"}
 
-def ready(runtime: Runtime) -> Response:
-    settings, reason = runtime.settings, runtime.not_ready()
+
+def ready(runtime: Runtime, host: str | None) -> Response:
+    settings = runtime.settings
+    reason = "wrong_mode" if host == _MISDIRECTED_HOST[settings.mode] else runtime.not_ready()
     about: dict[str, Any] = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
     about |= settings.formats
     # A full store stays ready: edges must go on sending it reads, and the deletes that make room.

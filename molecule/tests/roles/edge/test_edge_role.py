@@ -16,7 +16,14 @@ from tests.support.waiting import last_answer
 PORTS = {"cp": 5001, "ap": 5002}
 NAME = "kv.example.net"
 #: The HAProxy configuration of a fake app. It answers 200 on every path, so any refusal must come from the edge.
-BACKEND = "frontend app\n  mode http\n  timeout client 5s\n  bind :8000\n  http-request return status 200"
+#: It claims the mode that a readiness check names in its Host header.
+BACKEND = r"""
+frontend app
+  mode http
+  timeout client 5s
+  bind :8000
+  http-request return status 200 content-type application/json lf-string "{\"mode\":\"%[hdr(host),field(1,.)]\"}"
+"""
 
 
 @pytest.fixture(scope="module")
