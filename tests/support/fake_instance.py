@@ -1,11 +1,12 @@
 """The base of the fake app instances behind an edge."""
 
 import json
+from abc import ABC, abstractmethod
 from http.server import BaseHTTPRequestHandler
 
 
-class FakeInstance(BaseHTTPRequestHandler):
-    """Passes the edge's readiness checks for both modes. A subclass answers every other GET in `read`."""
+class FakeInstance(BaseHTTPRequestHandler, ABC):
+    """Passes the edge's readiness checks for both modes."""
 
     def do_GET(self) -> None:
         mode, _, domain = self.headers.get("Host", "").partition(".")
@@ -18,8 +19,9 @@ class FakeInstance(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    @abstractmethod
     def read(self) -> None:
-        raise NotImplementedError
+        """Answer any other GET."""
 
     def log_message(self, *_: object) -> None:
         pass
