@@ -43,7 +43,6 @@ class Zone:
         command = [ROOT / ".venv/bin/haproxy", "-db", "-f", self.directory / "edge.cfg"]
         with (self.directory / "edge.log").open("w") as log:
             self.edge = subprocess.Popen(command, stdout=log, stderr=log)
-        wait_for("the edge listens", self.stats)
 
     def replace(self, number, **settings):
         if number in self.apps:
@@ -85,8 +84,9 @@ def running(cluster, directory, **settings):
     zone = Zone(cluster, directory)
     for number in zone.listen:
         zone.replace(number, **settings)
+    zone.start_edge()
     try:
-        zone.start_edge()
+        wait_for("the edge listens", zone.stats)
         yield zone
     finally:
         zone.edge.kill()
