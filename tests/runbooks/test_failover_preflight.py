@@ -175,6 +175,7 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
     done = stage.run("dr_failback", **credentials, **no_route)
     assert done.code == 0 and done.output.index("127.0.0.2") < done.output.index("3 Confirm"), done.output
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
+    assert "safeguards/any_serving" in {entry for _, entry, _ in done.called}
 
 
 @pytest.mark.long

@@ -204,6 +204,7 @@ class Stage:
             "region/reopen",
             "firewall/rejoin",
             "restore/remove",
+            "safeguards/any_serving",
             "dns_failover/observe",
             "dns_failover/observe_there",
         }

@@ -120,6 +120,7 @@ class Deployment:
         (place / "runbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
         Stub(place / "docker", DOCKER)
         copy_role(place, "edge", skip=("main",))  # in case a runbook that should be refused gets that far
+        copy_role(place, "safeguards", skip=("compare", "begin", "end"))
         copy_role(place, "docker_engine", moved=("/opt/",))
         project = {"tasks": [entry_point("docker_engine", "compose_project")]}
         succeeded(run_play(place, project, variables={"docker_engine_compose_files": ["app.yaml"]}))

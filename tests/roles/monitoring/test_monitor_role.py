@@ -5,6 +5,7 @@ The daemons and checkers are Debian's. systemd, dpkg and htpasswd are stubs.
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -126,9 +127,10 @@ def test_the_playbook_explains_a_go_template_without_unsafe(host):
     assert code == 2 and "!unsafe" in output and "changed=0" in output, output
 
 
-def test_with_monitoring_off_the_playbook_touches_no_host(host):
-    code, output, _ = host.ansible(ROOT / "playbooks/monitoring.yml", monitoring_wanted=False)
-    assert code == 0 and " ok=0 " in output, output
+def test_with_monitoring_off_the_playbook_only_installs_the_inspection(host):
+    given = {"monitoring_wanted": False, "zone": "a", "region": "east"}
+    code, output, _ = host.ansible(ROOT / "playbooks/monitoring.yml", "--check", **given)
+    assert code == 0 and set(re.findall(r"TASK \[(.*?)(?: : .*)?\]", output)) == {"inspection"}, output
 
 
 def test_the_error_of_htpasswd_is_shown(host):
