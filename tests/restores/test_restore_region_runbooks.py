@@ -198,7 +198,7 @@ def test_a_restore_that_promoted_only_some_nodes_can_be_resumed(east: RestoredRe
     assert code == 0, output
     assert "swap no more data" in output, output
     assert_value(east, "before")
-    wait_for("settled", lambda: east.region.states() == ["member"] * 3)
+    east.region.await_settled()
 
 
 @pytest.mark.long
@@ -255,7 +255,7 @@ def test_after_a_mass_deletion_a_host_without_spare_memory_restores_without_a_pr
     assert code == 0 and "NO PREVIEW on host-db_g1" in output and "db_g2 CP:" in output, output
     assert_value(east, "wanted")
     assert east.region.nodes["db_g1"].client().delete("bulk") == 1
-    wait_for("settled", lambda: east.region.states() == ["member"] * 3)
+    east.region.await_settled()
 
 
 @pytest.mark.long

@@ -10,7 +10,6 @@ from typing import Any
 
 from tests.support.service.cluster import TOKENS, App, program
 from tests.support.service.two_regions import Region, Regions
-from tests.support.waiting import wait_for
 
 SOURCE = Path(__file__).resolve().parents[2] / "src"
 
@@ -22,11 +21,6 @@ def compare(region: Region, out: Path, *more: str) -> tuple[int, dict[str, Any],
     assert lines[-1]["type"] == "summary"
     assert lines[-1]["lines"] == len(lines) - 1
     return code, result, lines[:-1]
-
-
-def await_settled(active: Region) -> None:
-    """Wait for the replicator to settle a promoted region. `region compare` refuses while that changes the guards."""
-    wait_for("settled", lambda: active.states() == ["member"] * 3)
 
 
 def replay(

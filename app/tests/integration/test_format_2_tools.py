@@ -80,7 +80,7 @@ def test_unreplicated_writes_are_replayed_with_their_expiry_times(regions: Regio
             put(west, NAMES, f"{mode}:{key}", at, "x", "v e=1")
     put(west, NAMES, "cp:kept", tag(ms=1000), "x", f"v l={kept}")
     apps, out = serve(regions.east), tmp_path / "lost.jsonl"
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     _code, told, lines = compare(west, out)
     assert {(line["face"], line["key"]) for line in lines} == {(m, key) for m in MODES for key in ("binary", "ended")}
     assert told["moot"] == {"cp": 1, "ap": 1}

@@ -80,7 +80,7 @@ def lose(regions: Regions) -> tuple[App, App]:
     regions.fail_over()
     new = east.run("serve", "cp"), east.run("serve", "ap")
     east.run("replicate", "ap")  # without a replicator, AP reads are stale, and replay rejects stale reads
-    wait_for("settled", lambda: east.states() == ["member"] * 3)
+    east.await_settled()
     for app in new:
         wait_for("serves", app.ready)
         assert app.read("long-ago").json["value"] == "long ago"

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from app.tests.integration.comparing import await_settled, compare, cut, replay, write
+from app.tests.integration.comparing import compare, cut, replay, write
 from tests.support.service.cluster import App
 from tests.support.service.two_regions import NAMES, Region, Regions
 from tests.support.waiting import wait_for
@@ -80,7 +80,7 @@ def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
         wait_for("serves", app.ready)
         write(app, "k", value="written by east")
     write(new[0], "long-ago", value="written by east")
-    await_settled(east)
+    east.await_settled()
     if how != "no move":
         fence(east, 3)
     if how == "unfenced":
@@ -90,7 +90,7 @@ def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
             node.client().set("holdfast:heartbeat", int(time.time() * 1000) + 600_000)
         words = ("adopt", "--epoch", "4", "--fenced-at", "3", "--confirm", "east")
         assert east.region(*words)[0] == 0
-    await_settled(east)
+    east.await_settled()
     assert {n: east.guard(n)["copied_ms"] for n in NAMES} == copied, "only a promotion may change copied_ms"
     if not known:
         for node in east.nodes.values():
@@ -124,7 +124,7 @@ def two_regions(regions: Regions) -> dict[str, App]:
     fence(west, 2)
     unfence(west, 2)
     regions.fail_over(2)
-    await_settled(east)  # until then, a guard change may fail a write
+    east.await_settled()
     wait_for("east", lambda: apps["east"].write("west first", "acknowledged by east").status == 200)
     wait_for("west", lambda: apps["west"].write("west last", "acknowledged by west").status == 200)
     time.sleep(0.1)
@@ -150,7 +150,7 @@ def test_after_a_split_brain_the_chosen_region_keeps_its_acknowledged_writes(
     code, result, stderr = other.region("open", "--confirm", other.name)
     assert (code, f"{stays} has voting nodes" in stderr) == (6, True), stderr
     wait_for("it serves", apps[stays].ready)
-    await_settled(chosen)
+    chosen.await_settled()
     if stays == "east":
         long_ago_on(regions.east, NAMES[0])  # as if this node had missed the later write
     out = tmp_path / "lost.jsonl"

@@ -159,7 +159,7 @@ def test_control_an_old_region_fenced_at_a_higher_epoch_does_not_stop_the_active
     regions.east.run("replicate", "ap")
     regions.fail_over(2)
     wait_for("serves", app.ready)
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     assert regions.west.region("fence", "--epoch", "5", "--reason", "too careful")[0] == 0
     assert regions.west.guard("db_g1")["fenced_epoch"] == "1"
     for number in range(30):
@@ -209,7 +209,7 @@ def fail_over_to_east(regions: Regions) -> App:
     regions.in_step()
     regions.fail_over(2)
     wait_for("east serves", lambda: east.write("k", "acknowledged by east").status == 200)
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     return east
 
 

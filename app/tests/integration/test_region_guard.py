@@ -87,7 +87,7 @@ def test_a_standby_refuses_requests_until_it_is_promoted(regions: Regions) -> No
     wait_for("both serve", lambda: cp.ready() and ap.ready())
     assert cp.write("k", "v").status == 200
     assert wait_for("audited", lambda: events(replicator, "REGION_PROMOTED"))[0]["reason"] == "promoted by hand"
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     wait_for("audited", lambda: events(replicator, "REGION_SETTLED"))
     held = wait_for("replicates", lambda: events(replicator, "REPLICATION_LEASE"))
     assert held[0]["ts"] >= before, "the replicator must not take its lease before the promotion"

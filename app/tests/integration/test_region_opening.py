@@ -6,7 +6,7 @@ import json
 import subprocess
 from pathlib import Path
 
-from app.tests.integration.comparing import await_settled, compare, cut, write
+from app.tests.integration.comparing import compare, cut, write
 from tests.support.service.cluster import App, Cluster, program
 from tests.support.service.two_regions import NAMES, Region, Regions
 from tests.support.waiting import wait_for
@@ -57,7 +57,7 @@ def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_un
     wait_until_ready(*new)
     for app in new:
         write(app, "k", "east only", value="acknowledged by east")
-    await_settled(east)
+    east.await_settled()
     east.kill_nodes()
 
     power_back(west)
@@ -80,7 +80,7 @@ def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_un
     for app in old:
         for key in ("k", "never arrived"):  # poll, because in AP mode another node may have taken the write
             wait_for(key, lambda a=app, k=key: a.read(k).json.get("value") == "acknowledged by west")
-    await_settled(west)
+    west.await_settled()
     code, result, lines = compare(east, tmp_path / "lost.jsonl")
     assert (code, result["complete"]) == (4, True), result
     found = {(line["face"], line["key"]): line["class"] for line in lines}

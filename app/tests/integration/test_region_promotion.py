@@ -54,7 +54,7 @@ def test_a_write_that_reached_only_one_replica_is_readable_after_promotion(regio
     assert app.write("k", "newer").json["version"].startswith("00000002.")
     assert regions.east.states() == ["promoted"] * 3
     regions.east.run("replicate", "ap")
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     regions.east.nodes["db_g3"].signal(signal.SIGSTOP)
     wait_for("a majority is enough", lambda: app.read("both").status == 200)
     assert app.read("gone").code == "not_found", "settling must copy the delete to the other nodes"

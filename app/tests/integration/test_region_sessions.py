@@ -96,7 +96,7 @@ def around_a_promotion(
         close_west(regions)
         sessions.apps, sessions.seen = east, {True: Counter(), False: Counter()}
         regions.fail_over()
-        wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+        regions.east.await_settled()
         wait_for("enough answers", lambda: enough(sessions))
     return sessions
 
@@ -143,7 +143,7 @@ def test_the_probe_reports_no_violation_for_a_miss_with_read_your_writes_false(
         name.target = east[node].port
         west[node].stop()
     regions.fail_over()
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     for link in links.values():  # otherwise a zone fetches a missing write from its origin
         link.cut = True
     wait_for("reads that miss their session's write", lambda: len(early(out)) > 20, pause=0.5)

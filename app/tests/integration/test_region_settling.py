@@ -42,7 +42,7 @@ def test_settling_under_load_syncs_all_keys_and_fails_no_request(regions: Region
     regions.fail_over()
     wait_for("serves", app.ready)
     with load(app) as seen:
-        wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+        regions.east.await_settled()
         wait_for("enough writes", lambda: len(seen["codes"]) > 50)
     assert set(seen["codes"]) == {"success"}, "no request may fail during settling"
     held = [{k: v for k, v in registers(regions, n).items() if k.startswith(b"cp:old")} for n in NAMES]
@@ -155,6 +155,6 @@ def test_ap_replicas_with_different_lag_converge(regions: Regions) -> None:
         == registers(regions, "db_g2", "ap:*")
         == registers(regions, "db_g3", "ap:*")
     )
-    wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
+    regions.east.await_settled()
     assert app.write("after", "1").status == 200
     wait_for("replication continues", lambda: all(regions.east.nodes[n].client().exists("ap:after") for n in NAMES))

@@ -53,6 +53,13 @@ class Region(Cluster):
     def states(self) -> list[str]:
         return [self.guard(n).get("state", "") for n in NAMES]
 
+    def await_settled(self) -> None:
+        """Wait for the replicator to settle a promoted region.
+
+        While it changes the guards, a write may fail and `region compare` refuses to run.
+        """
+        wait_for("settled", lambda: self.states() == ["member"] * len(NAMES))
+
     def kill_nodes(self) -> None:
         for node in self.nodes.values():
             node.kill()
