@@ -23,6 +23,8 @@ BUSY_KEYS, CALM_KEYS = ("x", "y", "z", "w"), ("a", "b", "c", "d", "e", "f")
 KEYS = BUSY_KEYS + CALM_KEYS
 LENGTH = 400.0
 PAUSE = (200.0, 330.0)
+#: How long a repair may take once the faults have ended.
+REPAIR_LIMIT = 300.0
 LEAST_OPERATIONS, LEAST_FAULTS = 25, 5
 INJECTED = ("crash", "partition", "clock jumps", "lag", "older data", "blank")
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
@@ -385,7 +387,7 @@ class ApWorld:
         need((yield origin, lambda n: n.raise_mark(theirs, marks.mark + 1, "")))
 
     def _settle(self) -> None:
-        """Stop the faults, correct the clocks, and run until the clocks have passed every future-dated version."""
+        """Stop the faults, correct the clocks, finish any repair, and run until the clocks pass every version."""
         if self.operator:
             self.operator.over = True
         self.network.quiet = True
@@ -393,6 +395,7 @@ class ApWorld:
         self.network.lagging.clear()
         for node in self.nodes.values():
             node.offset = 0
+        self._await_repairs()
         states = [n.memory for n in self.nodes.values()]
         versions = [held[0] for s in states for held in s.values.values()] + [p[0] for s in states for p in s.parked]
         latest = max((Version.parse(v).milliseconds for v in versions), default=0)
@@ -408,6 +411,15 @@ class ApWorld:
         if late:
             clock = next(iter(self.nodes.values())).clock()
             self.events.run(self.events.now + 50.0 + max(0, max(late) - clock) / 10)
+
+    def _await_repairs(self) -> None:
+        """Run until every node is a member. Only then can the others fetch what a repaired node alone holds."""
+        limit = self.events.now + REPAIR_LIMIT
+        while recovering := [n.name for n in self.nodes.values() if n.memory.state != "member"]:
+            if self.events.now > limit:
+                self.result.problem = self.result.problem or f"not repaired after the faults ended: {recovering}"
+                return
+            self.events.run(self.events.now + 5.0)
 
     def _check(self) -> str | None:
         if problem := next((n.problem for n in self.nodes.values() if n.problem), None):
