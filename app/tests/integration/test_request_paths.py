@@ -154,6 +154,8 @@ _VOLATILE = ("version", "ts", "X-Session-Token", "staleness_ms", "acks", "Retry-
 
 def _normalized(fields: dict[str, Any]) -> dict[str, Any]:
     known = {n: type(v).__name__ if n in _VOLATILE else v for n, v in fields.items() if n != "Content-Length"}
+    if "Server-Timing" in known:  # the nodes' latency can change between two requests
+        known["Server-Timing"] = re.sub(r"\d+", "N", known["Server-Timing"])
     return known | {"stale": "?"} if "stale" in known else known
 
 
