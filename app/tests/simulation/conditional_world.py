@@ -223,11 +223,15 @@ class ConditionalPromotedWorld(ConditionalWorld):
             return [history]
         # Split the history at the promotion. A write in flight at that time is assigned by the epoch of its version, or
         # to both parts if its version is unknown. Other operations in flight prove nothing and are dropped.
-        before, after = [], [Op(-2, -1, "write", left.value, version=kinds.parse(left.kind).version(left.tag))]
+        survivor = kinds.parse(left.kind).version(left.tag)
+        before, after = [], [Op(-2, -1, "write", left.value, version=survivor)]
         for op in history:
             if op.start < promoted_at and op.end > promoted_at and op.kind == "write" and not op.version:
                 before.append(op)
                 after += [op] if op.value is None or op.value != left.value else []
+            elif op.start < promoted_at < op.end and op.kind == "write" and op.version == survivor:
+                # The new region may have acknowledged it, while the old one had stored it below a promise.
+                before.append(Op(op.start, INFINITY, "write", op.value, op.expects))
             elif op.end <= promoted_at or (
                 op.start < promoted_at and op.kind == "write" and epoch_of(op.version) < EPOCH
             ):
