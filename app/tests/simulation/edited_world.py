@@ -12,6 +12,8 @@ CONTROLS = {"nodes have no record of each other": (75, 300)}
 
 
 class EditedWorld(CpWorld):
+    length = 640.0  # keeps the mean number of operations well above the 40 that the test requires
+
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         super().__init__(seed, controls, trace)
         if controls:
