@@ -226,15 +226,14 @@ class ConditionalPromotedWorld(ConditionalWorld):
         survivor = kinds.parse(left.kind).version(left.tag)
         before, after = [], [Op(-2, -1, "write", left.value, version=survivor)]
         for op in history:
-            if op.start < promoted_at and op.end > promoted_at and op.kind == "write" and not op.version:
+            write_in_flight = op.kind == "write" and op.start < promoted_at < op.end
+            if write_in_flight and not op.version:
                 before.append(op)
                 after += [op] if op.value is None or op.value != left.value else []
-            elif op.start < promoted_at < op.end and op.kind == "write" and op.version == survivor:
+            elif write_in_flight and op.version == survivor:
                 # The new region may have acknowledged it, while the old one had stored it below a promise.
                 before.append(Op(op.start, INFINITY, "write", op.value, op.expects))
-            elif op.end <= promoted_at or (
-                op.start < promoted_at and op.kind == "write" and epoch_of(op.version) < EPOCH
-            ):
+            elif op.end <= promoted_at or (write_in_flight and epoch_of(op.version) < EPOCH):
                 before.append(op)
             elif op.start >= promoted_at or op.kind == "write":
                 after.append(op)
