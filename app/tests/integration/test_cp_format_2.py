@@ -78,6 +78,17 @@ def test_a_read_resolves_an_abandoned_paxos_promise_and_keeps_the_version_and_ex
     assert sum(held.decode() > promise for held in everywhere(shared, "cp:open", "t")) >= 2
 
 
+def test_a_ballot_keeps_a_value_that_one_of_two_nodes_lacks_below_its_floor(cluster):
+    one, two, _three = (node.client() for node in cluster.nodes.values())
+    one.hset("cp:missed", mapping={"t": tag(1), "k": "v", "v": "kept", "p": tag(3)})
+    two.hset("holdfast:cp", "floor", tag(2))
+    cluster.nodes["db_g3"].kill()
+    with service(cluster) as cp:
+        read = cp.read("missed")
+    assert (read.value, read.version) == (b"kept", tag(1))
+    assert two.hget("cp:missed", "v") == b"kept"
+
+
 def test_an_expired_key_is_absent_and_becomes_a_tombstone(cp, shared):
     before = time.time() * 1000
     lease = cp.write("lease", b"one", ttl_ms=50, condition=ABSENT)

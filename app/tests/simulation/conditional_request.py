@@ -96,6 +96,8 @@ class Request(Operation):
                 made._unsettled_epoch = 0
             if "expiry by the fastest clock" in self.controls:
                 made._kept = lambda: _kept_by_the_fastest_clock(made)
+            if "ballots ignore a collection" in self.controls:
+                made._may_be_collected = lambda: False
             if "one version for a whole ballot" in self.controls:
                 made._tags = [made._tag] * len(made._tags)
             if "conditions ignore the ballot's writes" in self.controls:

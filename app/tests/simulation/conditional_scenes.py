@@ -25,6 +25,8 @@ class Scene(ConditionalWorld):
 
     #: If False, each request acts as a separate worker and never queues behind an earlier one.
     one_worker = False
+    #: Requests of this type are delayed if they do not reach a node. All others are lost.
+    delayed: type = Store
 
     def __init__(self, controls: frozenset[str], size: int) -> None:
         self.size = size
@@ -49,7 +51,7 @@ class Scene(ConditionalWorld):
         request = args[0].request if isinstance(args[0], GuardedRequest) else None
         if request is None or isinstance(request, Range) or node[1] in self.reach[type(request)]:
             self.events.at(0.01, action, *args)
-        elif isinstance(request, Store):
+        elif isinstance(request, self.delayed):
             self.held.append((node, action, args))
 
     def _reaching(self, reach: str) -> None:
@@ -58,7 +60,7 @@ class Scene(ConditionalWorld):
             self.instance.queues.clear()
 
     def op(self, what: str, reach: str) -> list:
-        """Run the operation ``what`` (a letter, see conditional_world.MIXES), and return its undelivered stores.
+        """Run the operation ``what`` (a letter, see conditional_world.MIXES), and return its delayed requests.
 
         ``reach`` lists the nodes that receive its queries, prepares and stores, as in "012 - 0". "-" means no node, and
         a single set applies to all three phases.
@@ -69,7 +71,7 @@ class Scene(ConditionalWorld):
         return self.held
 
     def deliver(self, held: list, to: str, then: str = "") -> None:
-        """Deliver the delayed stores ``held`` to the nodes ``to``. Retries reach ``then``, which defaults to ``to``."""
+        """Deliver the delayed requests ``held`` to the nodes ``to``. Retries reach ``then``, by default ``to``."""
         self._reaching(then or to)
         for node, action, args in held:
             if node[1] in to:
@@ -156,6 +158,18 @@ def tombstone_is_collected_under_a_ballot(scene: Scene) -> None:
     scene.deliver(slow, "012")
     scene.op("r", "012")
     scene.deliver(create, "012")
+    scene.op("r", "012")
+
+
+def tombstone_is_collected_between_two_promises(scene: Scene) -> None:
+    """A ballot gets the value from n0, which missed its deletion. Then the tombstone is collected, and n1 replies."""
+    scene.op("w", "012")
+    delete = scene.op("d", "012 - 12")
+    scene.delayed = Prepare
+    create = scene.op("n", "12 0 -")
+    scene.deliver(delete, "0", then="-")
+    scene.collect()
+    scene.deliver(create, "1", then="012")
     scene.op("r", "012")
 
 
@@ -263,6 +277,7 @@ SCENES = {
     "level without promises": (promiser_leaves, 4),
     "no floor for collected promises": (promise_is_collected, 3),
     "open promise collected": (tombstone_is_collected_under_a_ballot, 3),
+    "ballots ignore a collection": (tombstone_is_collected_between_two_promises, 3),
     "ballots below a member's store": (blocked_write_joins_a_queue, 3),
     "412 by a read below the store": (applied_write_is_collected, 3),
     "leaves a running round": (member_times_out_under_a_ballot, 3),

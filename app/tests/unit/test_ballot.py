@@ -3,10 +3,10 @@
 import pytest
 
 from holdfast import kinds
-from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, SEAL_SKEW_MS, Change, Proposal
-from holdfast.cp.contract import NotDone, Register, Reply
+from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, SEAL_SKEW_MS, Ballot, Change, Proposal
+from holdfast.cp.contract import NotDone, Prepare, Register, Reply
 from holdfast.cp.proposer import Proposer
-from holdfast.cp.registers import Read, Verdict, Write
+from holdfast.cp.registers import EMPTY, Read, Verdict, Write
 from holdfast.versions import Tag, sealed
 
 NODES, NOW = ("a", "b", "c"), 100_000
@@ -58,6 +58,27 @@ def test_a_failed_ballot_is_no_quorum_only_if_every_node_definitely_refused(cert
         ballot.on_reply(node, 2, NotDone("oom", certain or node != "c"))
     proposer.conclude(ballot.decision)
     assert proposer.queue[0].result.verdict is verdict
+
+
+@pytest.mark.parametrize("last", [Register(tag(1), "v", b"old"), EMPTY])
+def test_a_ballot_asks_again_after_each_node_that_may_have_collected_the_key(last):
+    held, collected = Reply(Register(tag(1), "v", b"old"), clock_ms=NOW), Reply(EMPTY, floor=tag(2))
+    ballot = Ballot(tuple("abcde"), [tag(3)], [Proposal(None)])
+    ballot.on_reply("a", 1, held)
+    ballot.on_reply("b", 1, held)
+    second = ballot.on_reply("c", 1, collected)
+    assert (second.to, second.request) == (tuple("abde"), Prepare(tag(3)))
+    assert ballot.on_reply("e", 1, held) is None
+    assert ballot.on_reply("a", second.phase, held) is None
+    third = ballot.on_reply("d", second.phase, collected)
+    assert third.to == tuple("abe")
+    assert ballot.on_reply("a", third.phase, Reply(last, floor=tag(2))).request.register.value == last.value
+
+
+def test_a_ballot_does_not_ask_again_if_the_value_is_above_every_floor():
+    ballot = Ballot(NODES, [tag(3)], [Proposal(None)])
+    ballot.on_reply("a", 1, Reply(Register(tag(2), "v", b"old"), clock_ms=NOW))
+    assert ballot.on_reply("b", 1, Reply(EMPTY, floor=tag(1))).request.register.value == b"old"
 
 
 def test_a_collection_floor_never_starts_a_ballot_in_data_format_1():

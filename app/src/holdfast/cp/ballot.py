@@ -10,6 +10,10 @@ Invariant: no completed operation lies unseen between a ballot and the register 
 majority and b > s was promised by a majority, a node in both answered for s before it promised b, so b saw s or
 something later. Repair, membership changes and settling therefore copy promises (repair/heal.py).
 
+A node whose floor is above h, and which lacks the key, may have missed h, or may have collected a later tombstone since
+the holder of h replied. The ballot then asks the other nodes again, and builds only on what they hold afterwards: once
+a tombstone has been collected anywhere, no node holds anything older (cp/collect.py).
+
 A ballot that changes nothing still stores h, with the same version. Otherwise h might be on a minority only, and a
 later operation could contradict the answer (CASSANDRA-12126).
 
@@ -125,6 +129,8 @@ class Ballot(Operation):
         super().__init__(nodes, unsettled_epoch)
         self._tags, self._tag, self._members, self._expected = tags, tags[-1], members, expected
         self._floor = NO_TAG
+        #: The floor of each node that replied without the key, since the latest prepare was sent.
+        self._lacking: dict[str, str] = {}
         #: Each member's result. Valid only once the ballot has succeeded.
         self.outcomes: dict[Proposal, Decision] = {}
 
@@ -139,9 +145,13 @@ class Ballot(Operation):
                 if max(reply.promise, reply.floor) > self._tag:
                     return self._block(max(reply.promise, reply.floor))
                 self._floor = max(self._floor, reply.floor)
+                if reply.register.tag == NO_TAG:
+                    self._lacking.setdefault(node, reply.floor)
         return super().on_reply(node, phase, reply)
 
     def _after_query(self) -> Send | None:
+        if self._may_be_collected():
+            return self._prepare_again()
         if self._expected and not self._may_seal():
             return self._block(NO_TAG)
         # Every request's version must exceed the stored tag and the floor. Retry if the lowest one does not.
@@ -167,6 +177,17 @@ class Ballot(Operation):
             if member.change is None:
                 self.outcomes[member] = Decision(Verdict.SUCCESS, stored, ())
         return self._begin_store(stored, self._nodes, ())
+
+    def _may_be_collected(self) -> bool:
+        return NO_TAG < self._largest().tag < max(self._lacking.values(), default=NO_TAG)
+
+    def _prepare_again(self) -> Send:
+        """Keep only the replies that lack the key, and repeat the prepare on the other nodes."""
+        self.phase += 1
+        self._lacking = {}
+        self._replies = {node: held for node, held in self._replies.items() if held.tag == NO_TAG}
+        others = tuple(node for node in self._nodes if node not in self._replies and node not in self._failed)
+        return Send(self.phase, others, Prepare(self._tag))
 
     def _may_seal(self) -> bool:
         """Whether the key is unchanged and this ballot's tag is recent.
