@@ -10,6 +10,7 @@ from dataclasses import replace
 from itertools import combinations
 
 from holdfast.nodes.guard import MEMBER, counted, recorded
+from holdfast.nodes.joins import is_replaced
 from holdfast.repair.membership import Change, Claim, Goal, members_of
 from holdfast.repair.plan import NodeState, Stopped, inspect_nodes, majority, raise_interrupted, valid
 
@@ -19,7 +20,7 @@ from app.tests.simulation.operator_of_nodes import Operator
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])
 #: The event counted when a run ends in a state that needs manual repair: a node stopped voting during a membership
-#: change, so neither the old nor the new members have a majority (docs/internals.md).
+#: change, so neither the old nor the new members have a majority (docs/edge-cases.md).
 LAST_RESORT = "left to repair --all --confirm"
 #: For each negative control: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
@@ -173,7 +174,7 @@ class ChangingWorld(CpWorld):
     def _unfinished(self) -> str | None:
         members = self.operator.members()
         held = [self.nodes[n].guard for n in members]
-        records = [guard.nodes for guard in held if guard and guard.state == MEMBER]
+        records = [guard.nodes for guard in held if guard and guard.state == MEMBER and not is_replaced(guard, held)]
         if len(records) < len(held) and records.count(recorded(members)) < majority(members):
             self.events.count(LAST_RESORT)
             return None
