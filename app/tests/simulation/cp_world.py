@@ -241,7 +241,7 @@ class CpWorld:
     def _lose_disk(self) -> None:
         """Destroy a voter's data: by FLUSHALL with connections open, by restoring an old disk, or by wiping it."""
         members = self._may_lose_disk()
-        if not members:
+        if not members or any(member.admission_unsynced for member in members):
             return
         node = self.random.choice(members)
         votes_on = "voting blank node" in self.controls

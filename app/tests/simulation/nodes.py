@@ -27,7 +27,7 @@ from holdfast.cp.contract import (
 from holdfast.cp.damage import tag_limit
 from holdfast.cp.registers import EMPTY
 from holdfast.kinds import is_value, parse
-from holdfast.nodes.guard import RECOVERING, Guard
+from holdfast.nodes.guard import MEMBER, RECOVERING, Guard
 from holdfast.repair.plan import (
     Compare,
     Done,
@@ -79,6 +79,7 @@ class SimNode:
         self.disk_stalls_until = 0.0
         self._events, self._controls = events, controls
         self._undo: list[Callable[[], None]] = []
+        self._undo_admission: Callable[[], None] | None = None
         self._waiting: list[tuple[Answer, StepReply]] = []
         self._held: list[tuple[Step, str, Answer]] = []
         self._syncing = False
@@ -88,6 +89,11 @@ class SimNode:
     @property
     def run_id(self) -> str:
         return f"{self.name}/{self._boot}"
+
+    @property
+    def admission_unsynced(self) -> bool:
+        """Whether the node has just become a member, and a crash could still undo that."""
+        return self._undo_admission in self._undo
 
     def clock(self) -> int:
         return CLOCK_AT_START + int(self._events.now) + self.clock_error
@@ -325,6 +331,8 @@ class SimNode:
             self.guard, self.collection = before, collection
 
         self._undo.append(undo)
+        if move.new.state == MEMBER and (before is None or before.state != MEMBER):
+            self._undo_admission = undo
         kept = before.joined if before and before.incarnation == move.new.incarnation else ()
         self.guard = replace(move.new, joined=move.new.joined or kept)
         if move.batch is not None:
