@@ -14,11 +14,13 @@ from tests.support.service.cluster import App, Cluster, Node
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.long
-ROUNDS, KEYS = 12, [f"key{number}" for number in range(15)]
+KEYS = [f"key{number}" for number in range(15)]
+#: One round each. The log's contents depend on timing, so a seed does not decide what the first three kinds hit.
+DAMAGE = ("cut", "zeros", "any bit") * 3 + ("data bits",) * 7
 
 
-def damage(log: bytes, rnd: random.Random) -> bytes:
-    at, how = int(rnd.random() * len(log)), rnd.choice(("cut", "zeros", "any bit", "data bits", "data bits"))
+def damage(log: bytes, how: str, rnd: random.Random) -> bytes:
+    at = int(rnd.random() * len(log))
     if how in ("cut", "zeros"):
         return log[:at].ljust(len(log) if how == "zeros" else 0, b"\0")
     # Most random flips break the framing or hit an overwritten value, so also aim at recent keys, tags and values.
@@ -59,17 +61,18 @@ def run_rounds(cluster: Cluster, seed: int, believed: bool = False) -> Counter[s
         cluster.run("replicate", "ap", name, DATA_FORMAT="2", TOMBSTONE_GRACE_SEC="2")
     # A disk from before the node's last repair has another incarnation, and looks like a server that was replaced.
     identity = ("state", "region", "node", "nodes", "region_epoch", "incarnation", "joined")
-    for _round in range(ROUNDS):
+    for how in rnd.sample(DAMAGE, len(DAMAGE)):
         change(app, expected, rnd)
         before = bad.client().hmget(GUARD, *identity)
         bad.kill()
-        aof(bad).write_bytes(damage(aof(bad).read_bytes(), rnd))
+        aof(bad).write_bytes(damage(aof(bad).read_bytes(), how, rnd))
         if start_as_deployed(bad) and bad.client().hmget(GUARD, *identity) == before:
             if believed:
                 bad.client().hset(GUARD, "verified", bad.client().info("server")["run_id"])
             wait_for("it is verified", lambda: check_reads(app, expected) or is_trusted(bad))
             outcomes["verified"] += 1
         else:  # it stays down or out of the quorum, until an operator empties it
+            assert how != "data bits", "a log with intact framing and identity must need no operator"
             check_reads(app, expected)
             empty(cluster, bad.name)
             assert repair(cluster, bad.name)[0] == 0
@@ -87,7 +90,7 @@ def run_rounds(cluster: Cluster, seed: int, believed: bool = False) -> Counter[s
 def test_no_damage_is_served_spreads_or_remains(cluster: Cluster, seed: int) -> None:
     outcomes = run_rounds(cluster, seed)
     print(dict(outcomes))
-    assert outcomes["verified"] > ROUNDS / 2
+    assert outcomes["verified"] >= DAMAGE.count("data bits")
 
 
 def test_negative_control_without_verification(cluster: Cluster) -> None:
