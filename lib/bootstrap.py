@@ -12,3 +12,8 @@ DIRECTORIES = [str(ROOT / name) for name in ("lib", "app/src", "cli", "plugins",
 
 # First in the path, so that another installed version of Holdfast is never mixed with this one.
 sys.path[:] = dict.fromkeys(DIRECTORIES + sys.path)
+
+if "ansible" in sys.modules:
+    import supported_python
+
+    supported_python.refuse_old_ansible()

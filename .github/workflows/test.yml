@@ -19,8 +19,10 @@ jobs:
     outputs:
       arguments: ${{ steps.choose.outputs.arguments }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
+      - uses: actions/setup-python@v6
+        with: {python-version-file: .python-version}
       - id: choose
         name: Choose the arguments of bin/test
         run: |
@@ -41,7 +43,7 @@ jobs:
       matrix:
         arguments: ${{ fromJSON(needs.choose.outputs.arguments) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the tests read the released commits
           persist-credentials: false

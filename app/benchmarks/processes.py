@@ -10,11 +10,9 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from load import BenchmarkError
 
-T = TypeVar("T")
 START_SEC = 60.0
 _LIBC = ctypes.CDLL(None)
 
@@ -46,7 +44,7 @@ class Processes:
             server = subprocess.Popen(command, stdout=pipe, stderr=pipe, env=env, start_new_session=True)  # noqa: S603
         self._servers[name] = component, server
 
-    def wait_for(self, name: str, check: Callable[[], T]) -> T:
+    def wait_for[T](self, name: str, check: Callable[[], T]) -> T:
         """Poll ``check`` and return its first truthy result.
 
         Raises BenchmarkError, with the log of process ``name``, if that process exits or START_SEC passes.

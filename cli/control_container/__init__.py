@@ -1,4 +1,4 @@
-"""Runs the commands in bin/ in a Debian 13 container, unless this machine runs Debian 12 or 13.
+"""Runs the commands in bin/ in a Debian 13 container, unless this machine runs Debian and has a supported Python.
 
 The container supplies programs, not isolation. It shares the machine's Docker Engine, network and processes, and has
 the checkout at the same path, so addresses and paths mean the same on both sides. Only `.venv` differs: a volume covers
@@ -20,6 +20,8 @@ import sys
 import tempfile
 from pathlib import Path
 from typing import NoReturn
+
+import supported_python
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCKERFILE = Path(__file__).with_name("Dockerfile")
@@ -63,10 +65,11 @@ def debian_release() -> str:
 def enter_if_needed(program: str) -> None:
     """If bin/`program` needs the control container, replace this process with one that runs it there.
 
-    Otherwise return.
+    Otherwise continue here, on a supported Python if the machine has one.
     """
     if needed(program, sys.argv[1:]):
         enter(["python3", f"{ROOT}/bin/{program}", *sys.argv[1:]])
+    supported_python.restart_if_needed()
 
 
 def needed(program: str, arguments: list[str]) -> bool:
@@ -79,13 +82,15 @@ def needed(program: str, arguments: list[str]) -> bool:
         program == "holdfast-deploy" and not _targets_lab(arguments)
     ):
         return False
-    if {"-h", "--help", "help", "--version", "--list"} & set(arguments[:2]) and sys.version_info[1] >= 11:
+    if {"-h", "--help", "help", "--version", "--list"} & set(arguments[:2]) and supported_python.find():
         return False
     if choice:
         return choice == "container"
     if program == "lab" and shutil.which("apt-get") and not shutil.which("docker"):  # the lab installs Docker itself
         return False
-    return debian_release() not in ("12", "13")
+    if debian_release() in ("12", "13"):
+        return bool(shutil.which("docker")) and not supported_python.find()
+    return True
 
 
 def _targets_lab(arguments: list[str]) -> bool:

@@ -2,11 +2,11 @@
 version: 3
 images:
   base_image:
-    name: almalinux:9
+    name: fedora:44
 dependencies:
   python_interpreter:
-    package_system: python3.12
-    python_path: /usr/bin/python3.12
+    package_system: python3.15
+    python_path: /usr/bin/python3.15
   # These two run only the job's playbook. Holdfast has a virtual environment with its own pinned Ansible.
   ansible_core:
     package_pip: ansible-core

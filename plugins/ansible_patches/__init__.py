@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible import release
 
-TESTED = {"ansible-core": {(2, 19), (2, 21), (2, 22)}, "mitogen": {(0, 3)}}
+TESTED = {"ansible-core": {(2, 22)}, "mitogen": {(0, 3)}}
 ROOT = Path(__file__).resolve().parents[2]
 
 

@@ -34,7 +34,7 @@ def parse_python_path(interpreter: str | None, **others: Any) -> Any:
 def find_collections(invocation: Any) -> None:
     """Find the collections' paths without loading the collections.
 
-    Mitogen would load all of them in each task that uses one. Since ansible-core 2.21, that also prints a warning.
+    Mitogen would load all of them in each task that uses one. That also prints a warning.
     """
     found: dict[tuple[str, ...], str] = {}
     for root in AnsibleCollectionConfig.collection_paths:

@@ -18,18 +18,14 @@ from typing import Any
 from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
 from ansible.errors import AnsibleError
-from ansible.executor import task_result
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
 from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, test_loader
 
-from . import series
-
-BEFORE_2_21 = series() < (2, 21)
 original_compile = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
-#: Actions that contact no host and never block. add_host and group_by are excluded: since ansible-core 2.21 they wait
-#: for the main thread, and would deadlock.
+#: Actions that contact no host and never block. add_host and group_by are excluded: they wait for the main
+#: thread, and would deadlock.
 COMPUTING = {
     f"ansible.builtin.{name}"
     for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
@@ -47,13 +43,11 @@ def load_plugins() -> None:
 def task_context(worker: Any, task: Any) -> Iterator[dict[str, Any]]:
     """The context that a worker process runs its task in. Yields a copy of the task's variables."""
     variables = dict(worker._task_vars)
-    with TaskContext(task) if BEFORE_2_21 else TaskContext.create(task, variables, worker._host.name) as context:
+    with TaskContext.create(task, variables, worker._host.name) as context:
         try:
             yield variables
         finally:
-            # ansible-core 2.22 releases this tracker only when the process exits
-            if tracker := getattr(context, "_new_secrets", None):
-                tracker.unregister()
+            context._new_secrets.unregister()  # Ansible releases this tracker only when the process exits
 
 
 def run_in_place(worker: Any) -> None:
@@ -61,13 +55,7 @@ def run_in_place(worker: Any) -> None:
     host, queue = worker._host, worker._final_q
     task = worker._task.copy(exclude_tasks=True)  # values templated for one host must not reach the next
     shared = worker._play_context, worker._loader, worker._shared_loader_obj, queue, worker._variable_manager
-    with task_context(worker, task) as variables:
-        if BEFORE_2_21:
-            result = TaskExecutor(host, task, variables, *shared).run()
-            queue.send_task_result(
-                task_result._RawTaskResult(host=host, task=task, return_data=result, task_fields=task.dump_attrs())
-            )
-            return
+    with task_context(worker, task):
         task.squash()
         result = TaskExecutor(host, *shared).run()
         result.finalize_registered_values()

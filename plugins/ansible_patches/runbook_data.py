@@ -6,8 +6,6 @@ from typing import Any
 
 from ansible.utils import vars as ansible_vars
 
-from . import series
-
 
 def load_extra_vars(loader: Any) -> dict[str, Any]:
     """The -e arguments.
@@ -21,8 +19,8 @@ def load_extra_vars(loader: Any) -> dict[str, Any]:
 def custom_stats(result: Any) -> dict[str, Any]:
     """The data of a `set_stats` task, unmasked.
 
-    Since ansible-core 2.22, callbacks get results with every known secret replaced, even inside other words. A password
-    such as "holdfast" would corrupt the lock's path and the rollback steps.
+    Callbacks get results with every known secret replaced, even inside other words. A password such as "holdfast"
+    would corrupt the lock's path and the rollback steps.
     """
-    stats = result.result.get("ansible_stats") if series() < (2, 22) else result._CallbackTaskResult__utr.stats
+    stats = result._CallbackTaskResult__utr.stats
     return dict((stats or {}).get("data", {}))

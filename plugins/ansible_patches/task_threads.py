@@ -29,8 +29,7 @@ from ansible_mitogen import process
 from . import prepared_workers
 
 TURN = threading.RLock()
-#: How often to poll for dead workers and, since ansible-core 2.21, for workers' inventory requests. Results need no
-#: polling.
+#: How often to poll for dead workers and for workers' inventory requests. Results need no polling.
 POLL_SECONDS = 0.02
 #: Action plugins that can run in a thread, because they wait only for their modules. Modules without an action plugin
 #: can too.

@@ -1,4 +1,4 @@
-"""Keeps ansible-core 2.22 from masking ordinary words.
+"""Keeps ansible-core from masking ordinary words.
 
 It masks every value of an encrypted file wherever that text appears in the output. Our vault also holds token names and
 roles, so "ready" would print as "$REDACTED$y", and suggested commands would lose "runbooks" and "admin".
@@ -6,7 +6,7 @@ roles, so "ready" would print as "$REDACTED$y", and suggested commands would los
 
 from __future__ import annotations
 
-from . import is_tested, series
+from . import is_tested
 
 #: Shorter vault values are not masked; playbooks/secrets.yml rejects secrets that short. Passwords that Ansible prompts
 #: for or passes to modules are masked at any length.
@@ -14,7 +14,7 @@ SHORTEST_SECRET = 16
 
 
 def apply() -> None:
-    if not is_tested() or series() < (2, 22):
+    if not is_tested():
         return
     from ansible._internal._yaml import _constructor
     from ansible.module_utils.secrets import register_secret

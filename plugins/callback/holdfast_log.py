@@ -22,7 +22,7 @@ from ansible import context
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils import display
 
-#: Since ansible-core 2.22, Display redacts known secrets; the log must too.
+#: Display redacts known secrets, and the log must too. Untested older versions of ansible-core lack the function.
 mask_secrets = getattr(display, "mask_secrets", str)
 
 

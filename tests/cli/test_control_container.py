@@ -11,6 +11,7 @@ import sys
 
 import control_container
 import pytest
+import supported_python
 from holdfast_cli.dev import programs
 from holdfast_cli.lab import delay, hosts
 
@@ -76,6 +77,13 @@ def test_whether_a_container_is_needed_depends_on_the_os_the_override_and_the_co
     os.environ["HOLDFAST_CONTROL"] = choice
     program, *arguments = command.split()
     assert control_container.needed(program, arguments) is expected
+
+
+def test_debian_without_a_supported_python_uses_the_container(checkout, monkeypatch):
+    control_container.OS_RELEASE.write_text(DEBIAN)
+    monkeypatch.setattr(supported_python, "find", str)
+    assert control_container.needed("lab", [])
+    assert not control_container.needed("holdfast-deploy", ["site", "-i", "prod"])
 
 
 @pytest.mark.parametrize("program", ["control", "drills", "holdfast-deploy", "lab", "test"])

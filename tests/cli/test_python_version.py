@@ -2,6 +2,8 @@
 change.
 """
 
+import os
+import shutil
 import subprocess
 import sys
 
@@ -29,17 +31,42 @@ def report(tmp_path, monkeypatch):
     return progress.Report("test", 1, tmp_path)
 
 
-@pytest.mark.parametrize("minor", ["10", "16"])
+def launch_as(minor, launcher, tmp_path):
+    """Start a launcher on Python 3.`minor`, in a checkout without `.venv`. Only `tmp_path` is on PATH."""
+    for name in ("bin", "lib", "cli"):
+        shutil.copytree(ROOT / name, tmp_path / name)
+    command = [sys.executable, "-c", FAKED, minor, tmp_path / "bin" / launcher, "--help"]
+    return subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True)
+
+
+@pytest.mark.parametrize("minor", ["12", "16"])
 @pytest.mark.parametrize("launcher", LAUNCHERS)
-def test_launchers_refuse_an_unsupported_python(launcher, minor):
-    done = subprocess.run(
-        [sys.executable, "-c", FAKED, minor, ROOT / "bin" / launcher, "--help"], capture_output=True, text=True
-    )
+def test_launchers_refuse_an_unsupported_python(launcher, minor, tmp_path):
+    done = launch_as(minor, launcher, tmp_path)
     [message] = done.stderr.splitlines()
-    assert done.returncode == 1 and f"3.{minor}" in message and "3.11 to 3.15" in message and message.endswith(launcher)
+    assert done.returncode == 1 and f"3.{minor}" in message and "3.13 to 3.15" in message and message.endswith(launcher)
 
 
-@pytest.mark.parametrize("script", ["echo 3 10", "echo 3 16", "exit 1"])
+@pytest.mark.parametrize("launcher", LAUNCHERS)
+def test_launchers_restart_with_a_supported_python_that_works(launcher, tmp_path):
+    write_program(tmp_path / "python3.15", "#!/bin/sh\nexit 127\n")  # like the shim of a version that is not selected
+    write_program(tmp_path / "python3.14", '#!/bin/sh\nif [ "$1" = -c ]; then echo 3 14; else echo "$@"; fi\n')
+    assert launch_as("11", launcher, tmp_path).stdout == f"{tmp_path}/bin/{launcher} --help\n"
+
+
+def test_ansible_on_an_old_python_stops_before_its_first_task(tmp_path):
+    (tmp_path / "play.yml").write_text(
+        f"- {{hosts: all, tasks: [ansible.builtin.raw: touch {tmp_path}/changed], gather_facts: false}}"
+    )
+    faked = "import sys, ansible.cli.playbook as p; sys.version_info = (3, 12, 0); p.main()"
+    env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
+    command = [sys.executable, "-c", faked, "-i", "one,", "-c", "local", tmp_path / "play.yml"]
+    done = subprocess.run(command, cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    assert (done.returncode, (tmp_path / "changed").exists()) == (2, False), done.stdout + done.stderr
+    assert "python3.15 -m venv --clear" in done.stderr
+
+
+@pytest.mark.parametrize("script", ["echo 3 12", "echo 3 16", "exit 1"])
 def test_an_unusable_holdfast_python_leaves_the_virtualenv_alone(report, tmp_path, monkeypatch, script):
     (paths.VENV / "lib").mkdir(parents=True)
     write_program(tmp_path / "python", f"#!/bin/sh\n{script}\n")

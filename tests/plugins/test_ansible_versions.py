@@ -1,4 +1,4 @@
-"""The version check of plugins/ansible_patches, and the patches against ansible-core 2.22's secret masking."""
+"""The version check of plugins/ansible_patches, and the patches against ansible-core's secret masking."""
 
 import os
 import re

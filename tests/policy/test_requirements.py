@@ -7,9 +7,9 @@ import tomllib
 from pathlib import Path
 
 import ansible_patches
-from holdfast_cli import NEWEST_PYTHON, OLDEST_PYTHON
 from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
+from supported_python import NEWEST, OLDEST
 
 from tests.policy.rules import Break, rule_tests
 from tests.support import ROOT
@@ -17,7 +17,7 @@ from tests.support.role_sources import load
 
 COLLECTIONS = Path(sysconfig.get_path("purelib")) / "ansible_collections"
 LOCKS = ["requirements.txt", "app/requirements.txt", "app/requirements-build.txt"]
-PYTHONS = [f"3.{minor}" for minor in range(OLDEST_PYTHON[1], NEWEST_PYTHON[1] + 1)]
+PYTHONS = [f"3.{minor}" for minor in range(OLDEST[1], NEWEST[1] + 1)]
 
 
 def collections_match(root: Path, installed: Path = COLLECTIONS) -> list[str]:
@@ -106,6 +106,7 @@ def pins_are_locked(root: Path) -> list[str]:
 def test_pip_and_the_launchers_accept_the_same_pythons():
     accepted = SpecifierSet(project(ROOT)["requires-python"])
     assert list(accepted.filter(f"3.{minor}" for minor in range(40))) == PYTHONS
+    assert (ROOT / ".python-version").read_text().strip() == PYTHONS[-1]
 
 
 def test_the_patches_accept_exactly_the_pinned_dependency_versions():
@@ -148,7 +149,7 @@ BREAKS: list[Break] = [
     (pins_are_locked, "requirements.in", "shade", "shadow"),
     (the_package_needs_the_same, "pyproject.toml", "==1.0", "==1.1"),
     (the_package_needs_the_same, "pyproject.toml", "==1.0", ""),
-    (the_package_needs_the_same, "pyproject.toml", "==1.0", "==1.0; python_version < '3.13'"),
+    (the_package_needs_the_same, "pyproject.toml", "==1.0", "==1.0; python_version < '3.15'"),
     (the_package_needs_the_same, "pyproject.toml", "lamp", "moon"),
 ]
 

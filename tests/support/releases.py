@@ -6,6 +6,8 @@ from pathlib import Path
 from tests.support import ROOT
 
 LAST_RELEASE = "5821e37e"
+#: The first two releases pin ansible-core 2.19, which does not support the newest Python.
+OLD_RELEASES_PYTHON = "/usr/bin/python3"
 
 
 def export(release: str, directory: Path, *paths: str) -> Path:

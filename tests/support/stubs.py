@@ -141,7 +141,7 @@ def _server_address() -> str:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown() -> Generator[None, None, None]:
+def pytest_runtest_teardown() -> Generator[None]:
     """Check after the fixtures have ended, so that their calls count too."""
     try:
         return (yield)

@@ -14,7 +14,7 @@ from app.tests.simulation.events import Events, Network
 TIMEOUT = 15.0
 Call = Callable[[ApNode], Any]
 #: A generator that yields (node, call) and receives the reply, or None on a timeout.
-Procedure = Generator[tuple[str, Call], Any, None]
+Procedure = Generator[tuple[str, Call], Any]
 
 
 class Process:

@@ -7,14 +7,12 @@ import selectors
 import time
 from collections.abc import Coroutine
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from holdfast.probe.names import Names
 from holdfast.probe.schedule import LATE_SEC, Schedule, StallWatch, Stream
-
-T = TypeVar("T")
 
 
 class Clock(selectors.SelectSelector):
@@ -30,7 +28,7 @@ class Clock(selectors.SelectSelector):
         self.now += timeout or 0.0
         return super().select(0)
 
-    def run(self, scenario: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, scenario: Coroutine[Any, Any, T]) -> T:
         with asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(self)) as runner:
             return runner.run(scenario)
 

@@ -68,6 +68,7 @@ class Run:
         self.started = time.monotonic()
         # Show skipped hosts, or Ansible would print a task's name when it ends instead of when it starts.
         env = playbook_environment() | COLLECTIONS | {"ANSIBLE_DISPLAY_SKIPPED_HOSTS": "true", "PYTHONPATH": ""}
+        env["HOLDFAST_PYTHON"] = os.path.realpath(sys.executable)  # both commits run on the same Python
         ended = threading.Event()
         threading.Thread(target=self._watch_memory, args=(report, ended)).start()
         try:

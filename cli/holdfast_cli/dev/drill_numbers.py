@@ -95,8 +95,8 @@ def _format(value: float | None) -> str:
     return "?" if value is None else f"{value:g}"
 
 
-def median_and_max(values: list[float]) -> tuple[float, float] | None:
-    return (statistics.median(values), max(values)) if values else None
+def median_and_max(values: list[float]) -> tuple[float, float] | tuple[None, None]:
+    return (statistics.median(values), max(values)) if values else (None, None)
 
 
 def table(drills: list[Drill]) -> list[tuple[str, float | None, float | None, float | None]]:
@@ -105,12 +105,12 @@ def table(drills: list[Drill]) -> list[tuple[str, float | None, float | None, fl
     for runbook, limits in LIMITS.items():
         runs = [drill for drill in drills if drill.runbook == runbook]
         for name, label in LABELS.items():
-            stats = median_and_max([value for drill in runs if (value := drill.measured.get(name)) is not None])
-            rows.append((f"{runbook}: {label}", *(stats or (None, None)), limits.get(name)))
+            median, most = median_and_max([value for drill in runs if (value := drill.measured.get(name)) is not None])
+            rows.append((f"{runbook}: {label}", median, most, limits.get(name)))
         for title in dict.fromkeys(title for drill in runs for title in drill.phases):
             for part, label in enumerate(("seconds", "Ansible's own seconds")):
-                found = median_and_max([drill.phases[title][part] for drill in runs if title in drill.phases])
-                rows.append((f"{runbook}: {title}, {label}", *(found or (None, None)), None))
+                median, most = median_and_max([drill.phases[title][part] for drill in runs if title in drill.phases])
+                rows.append((f"{runbook}: {title}, {label}", median, most, None))
     return rows
 
 

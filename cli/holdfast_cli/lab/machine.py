@@ -15,12 +15,13 @@ import threading
 import time
 from pathlib import Path
 
+import supported_python
 from control_container import debian_release
 from holdfast_ops import failures, paths
 from holdfast_ops.errors import Problem
 from holdfast_ops.paths import LAB
+from supported_python import version_of
 
-from .. import unsupported_python
 from ..progress import Report
 
 BASE_IMAGE = "debian:trixie-slim"
@@ -126,43 +127,26 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
     return directory
 
 
-def _version(python: str, module: str = "sys") -> tuple[int, ...]:
-    """The interpreter's major and minor version; empty if it does not run or lacks `module`."""
-    if not shutil.which(python):
-        return ()
-    done = subprocess.run(
-        [python, "-c", f"import sys, {module}; print('%d %d' % sys.version_info[:2])"], capture_output=True, text=True
-    )
-    return tuple(int(part) for part in done.stdout.split()) if done.returncode == 0 else ()
-
-
-def _supported(python: str, module: str) -> bool:
-    return not unsupported_python(python, _version(python, module))
-
-
 def _chosen_python() -> str:
     """The interpreter that HOLDFAST_PYTHON names, if it is set."""
     if python := os.environ.get("HOLDFAST_PYTHON", ""):
-        version = _version(python)
-        if problem := unsupported_python(python, version) if version else f"{python} is not a Python interpreter":
+        version = version_of(python)
+        if problem := supported_python.problem(python, version) if version else f"{python} is not a Python interpreter":
             raise Problem(
-                problem, "set HOLDFAST_PYTHON to a supported interpreter, such as /usr/bin/python3.13, or unset it"
+                problem,
+                "set HOLDFAST_PYTHON to a supported interpreter, such as /usr/local/bin/python3.15, or unset it",
             )
     return python
 
 
 def _create_environment(report: Report, python: str) -> None:
     """Replace the interpreter and packages of `.venv`. The Debian programs that tests unpack into it stay."""
-    # Prefer Debian's Python: Ansible takes 1.4 times as long on an unoptimized build such as pyenv's.
-    python = python or next(
-        (each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable
-    )
     python = os.path.realpath(shutil.which(python) or python)  # it may be a link inside .venv
     for old in (paths.VENV / ".requirements", *paths.VENV.glob("bin/python*"), *paths.VENV.glob("bin/pip*")):
         old.unlink(missing_ok=True)
     shutil.rmtree(paths.VENV / "lib", ignore_errors=True)
     cause = "the Python environment could not be created"
-    if _version(python, "ensurepip"):
+    if version_of(python, "ensurepip"):
         report.command([python, "-m", "venv", str(paths.VENV)], cause=cause)
         return
     # Debian has ensurepip in a package of its own, which only root could install.
@@ -188,8 +172,9 @@ def python_requirements(report: Report) -> str:
     if paths.INSTALLED:
         return "there"
     chosen, current = _chosen_python(), f"{paths.VENV}/bin/python"
-    if not _supported(current, "pip") or (chosen and _version(chosen) != _version(current)):
-        _create_environment(report, chosen)
+    version = version_of(current, "pip")
+    if supported_python.problem(current, version) or (chosen and version_of(chosen) != version):
+        _create_environment(report, chosen or sys.executable)
     stamp, digest = (
         paths.VENV / ".requirements",
         hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest(),

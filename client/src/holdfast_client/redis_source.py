@@ -42,7 +42,8 @@ def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Recor
     fix = ""
 
     def connect(**address: Any) -> Any:
-        pool = redis.ConnectionPool(**options | address | {"protocol": 2, "encoding": "utf-8"})
+        settings: dict[str, Any] = {**options, **address, "protocol": 2, "encoding": "utf-8"}
+        pool = redis.ConnectionPool(**settings)
         connections.callback(pool.disconnect)
         return redis.Redis(connection_pool=pool)
 

@@ -16,14 +16,13 @@ import threading
 import traceback
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 #: In the run's directory. The guardian locks PID_FILE while it lives, and writes LOG once it has taken over.
 PID_FILE, LOG = ".guardian", "guardian.log"
-State = TypeVar("State")
 
 
-class Guardian(Generic[State]):
+class Guardian[State]:
     """The run's side. `take_over` is called in the guardian's process. Raises OSError if that cannot start."""
 
     def __init__(self, directory: Path, take_over: Callable[[State], None]) -> None:
@@ -72,7 +71,7 @@ def guardian_pid(directory: str | Path) -> int:
     return 0
 
 
-def _guard(directory: Path, reader: int, take_over: Callable[[State], None]) -> None:
+def _guard[State](directory: Path, reader: int, take_over: Callable[[State], None]) -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: None)  # meant for the run. Unlike SIG_IGN, the rollback does not inherit this
     _release_descriptors(keep=reader)

@@ -226,7 +226,8 @@ def act(
     rotation = stored.get(ROTATION, {})
     # a token may have been revoked during the rotation
     accepted = {entry["sha256"] for entry in stored.get(TOKENS) or []}
-    return result | {
+    return {
+        **result,
         "changed": stored != before,
         "stage": rotation.get("stage", ""),
         "reached": rotation.get("reached", False),

@@ -5,7 +5,6 @@ again.
 import re
 import shutil
 import subprocess
-import sys
 
 import pytest
 import yaml
@@ -21,7 +20,7 @@ from tests.support.lab.own_servers import SITE, UNCHANGED, Deployer, make_hosts
 from tests.support.lab.regions import region_status
 from tests.support.lab.stored import Stored
 from tests.support.programs import succeeded
-from tests.support.releases import export
+from tests.support.releases import OLD_RELEASES_PYTHON, export
 from tests.support.waiting import wait_on_lab
 
 
@@ -35,7 +34,7 @@ class Checkout(Deployer):
     def deploys_the_release(self) -> None:
         self.checkout, self.state_directory = self.place / "release", self.home / "holdfast-production"
         export("f06a5c5", self.checkout)
-        self.in_checkout(sys.executable, "-m", "venv", ".venv")
+        self.in_checkout(OLD_RELEASES_PYTHON, "-m", "venv", ".venv")
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
         self.set_container_variables(app_rate_limits="unlimited")

@@ -7,7 +7,6 @@ import json
 import os
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -21,7 +20,7 @@ from tests.support.lab.clients import USERS_ENVIRONMENT, kv_client, play, wait_u
 from tests.support.lab.measured import measured
 from tests.support.lab.stored import Stored
 from tests.support.programs import succeeded
-from tests.support.releases import export
+from tests.support.releases import OLD_RELEASES_PYTHON, export
 from tests.support.waiting import wait_on_lab
 
 #: The commit of the first release. Every later version must accept that release's inventories, data, backups, sessions
@@ -66,7 +65,7 @@ def released(tmp_path_factory):
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     succeeded(
         subprocess.run(
-            [sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True
+            [OLD_RELEASES_PYTHON, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True
         )
     )
     yield Released(root)

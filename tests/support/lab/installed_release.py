@@ -4,6 +4,7 @@ from holdfast_ops import paths
 from holdfast_ops.lab.inventory import address_prefix
 
 from tests.support.lab.own_servers import SITE, Deployer
+from tests.support.releases import OLD_RELEASES_PYTHON
 
 ZONES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
 REASON = "reason='a test of the upgrade'"
@@ -13,7 +14,7 @@ class Installed(Deployer):
     """Deploys release 78c018f the way its users did: installed with pip, with an inventory from `init`."""
 
     def deploys_the_release(self) -> None:
-        self.install("78c018f")
+        self.install("78c018f", OLD_RELEASES_PYTHON)
         self.init_two_regions()
         self.adapt_old_defaults()
         self.run_cli(*SITE)
@@ -31,6 +32,6 @@ class Installed(Deployer):
         self.set_variables("small", app_replicas=1, app_rate_limits="unlimited")
 
     def downgrades(self) -> None:
-        self.install("78c018f")
+        self.install("78c018f", OLD_RELEASES_PYTHON)
         self.run_cli("hosts", "-i", "mine", "--tags", "docker_engine")
         self.run_cli(*SITE)

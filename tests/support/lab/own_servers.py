@@ -14,6 +14,7 @@ from holdfast_cli.lab import hosts, machine
 from holdfast_cli.progress import Report
 from holdfast_ops import paths
 from holdfast_ops.lab import inventory
+from supported_python import version_of
 
 from tests.support import ROOT
 from tests.support.lab.access import PORTS, Lab
@@ -88,9 +89,10 @@ class Deployer(Lab):
             for one in east
         ]
 
-    def install(self, commit: str = "HEAD") -> None:
-        """Install Holdfast from its Git URL into a separate virtual environment."""
-        subprocess.run([sys.executable, "-m", "venv", self.deploy.parents[1]], check=True)
+    def install(self, commit: str = "HEAD", python: str = sys.executable) -> None:
+        """Install Holdfast from its Git URL into a separate virtual environment, which a change of Python empties."""
+        clear = [] if version_of(str(self.deploy.with_name("python"))) == version_of(python) else ["--clear"]
+        subprocess.run([python, "-m", "venv", *clear, self.deploy.parents[1]], check=True)
         source = (
             f"git+{ROOT.as_uri()}@" + subprocess.check_output(["git", "rev-parse", commit], cwd=ROOT, text=True).strip()
         )

@@ -58,7 +58,7 @@ def run_and_exit(run: dict) -> None:
         os.dup2(os.open(name, os.O_WRONLY | os.O_APPEND), number)
     constants.DEFAULT_VAULT_PASSWORD_FILE = constants.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE")
     constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(prefix="ansible-local-")
-    if rpc := sys.modules.get("ansible._internal._rpc_host"):  # since 2.21; its thread does not survive the fork
+    if rpc := sys.modules.get("ansible._internal._rpc_host"):  # its thread does not survive the fork
         rpc.LocalManager._shared_instance = None
         rpc._server_ready.clear()
     atexit.unregister(cleanup_tmp_file)

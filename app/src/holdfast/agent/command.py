@@ -205,7 +205,7 @@ class Agent:
         if command.run(arguments) != Exit.OK:
             raise RegionRefused(f"the promotion failed. Run `docker logs failover` on the host of {self._name}")
 
-    def _perform(self, steps: lease.Steps[lease.R]) -> lease.R:
+    def _perform[R](self, steps: lease.Steps[R]) -> R:
         return perform(steps, self._own, self._peers, self._witness, self._host.perform)
 
     def _set_report(self, state: str, reason: str) -> None:

@@ -204,7 +204,5 @@ def _agrees(held: tuple[str, str], tag: str) -> bool:
     return held[0] == NO_TAG or (held[0] == tag and is_tombstone(held[1]))
 
 
-def _unlock(
-    members: dict[str, Guard], batch: str
-) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], None]:
+def _unlock(members: dict[str, Guard], batch: str) -> Generator[list[tuple[str, CollectStep]], list[CollectReply]]:
     yield [(n, Drop(g, batch, ())) for n, g in members.items()]

@@ -9,7 +9,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from ..probe.records import parse_time
 from .record_json import PhaseRecord, RunRecord
@@ -43,7 +43,6 @@ LIMITS: dict[str, Figure] = {
 }
 LOSS_COUNTS = ("lost_acked_total", "lost_acked_writes", "lost_acked_after_fault")
 MAX_BYTES = 8 << 20
-T = TypeVar("T")
 
 
 class BrokenRecord(Exception):
@@ -277,6 +276,6 @@ def _phase(raw: PhaseRecord) -> Phase:
     )
 
 
-def _objects(value: list[T] | None) -> list[T]:
+def _objects[T](value: list[T] | None) -> list[T]:
     """The JSON objects in a stored list, which may be damaged."""
     return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []

@@ -6,7 +6,7 @@ import queue
 import time
 from collections.abc import Callable, Generator, Iterable, Mapping
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ..settings import Address, RedisAccess
 from .command import Done, Failed, Outcome, plain_command, script_command
@@ -16,9 +16,6 @@ from .scripts import Script
 #: Extra wait after the deadline, so that results completed just before it can still be delivered.
 MARGIN_SEC = 0.5
 TIMED_OUT = Failed("timeout", False)
-Q = TypeVar("Q")
-A = TypeVar("A")
-R = TypeVar("R")
 #: A script call: node, script, keys and arguments.
 Call = tuple[str, Script, list[Any], list[Any]]
 
@@ -74,10 +71,10 @@ class Links(dict[str, NodeLink]):
         return gather(send, calls, deadline, TIMED_OUT)
 
 
-class Gathering(Generic[A]):
+class Gathering[A]:
     """Concurrent requests in flight. ``wait`` returns their results, with ``late`` for each that timed out."""
 
-    def __init__(
+    def __init__[Q](
         self, send: Callable[[Q, Callable[[A], None]], object], requests: Iterable[Q], deadline: float, late: A
     ) -> None:
         """``send(request, callback)`` starts one request. The callback may run on any thread."""
@@ -100,14 +97,14 @@ class Gathering(Generic[A]):
         return self._answers
 
 
-def gather(
+def gather[Q, A](
     send: Callable[[Q, Callable[[A], None]], object], requests: Iterable[Q], deadline: float, late: A
 ) -> list[A]:
     """Send all requests concurrently and wait for them until ``deadline`` (monotonic seconds)."""
     return Gathering(send, requests, deadline, late).wait()
 
 
-def drive(steps: Generator[Q, A, R], send: Callable[[Q], A]) -> R:
+def drive[Q, A, R](steps: Generator[Q, A, R], send: Callable[[Q], A]) -> R:
     """Run a generator to completion, executing each request that it yields and sending back the result."""
     try:
         request = next(steps)

@@ -12,13 +12,12 @@ import socket
 import ssl
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 RECEIVE_BYTES = 65536
 #: How much to encrypt at a time. A TLS record holds only 16 KiB, so larger chunks would just mean larger copies.
 SEND_BYTES = 65536
 SMALL_BYTES = 8192
-Result = TypeVar("Result")
 
 
 class TlsSocket:
@@ -79,7 +78,7 @@ class TlsSocket:
     def fileno(self) -> int:
         return self._socket.fileno()
 
-    def _complete(self, step: Callable[..., Result], *arguments: Any) -> Result:
+    def _complete[Result](self, step: Callable[..., Result], *arguments: Any) -> Result:
         """Run ``step``, carrying bytes between OpenSSL and the socket until it needs no more of them."""
         while True:
             try:

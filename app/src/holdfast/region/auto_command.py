@@ -49,7 +49,7 @@ class Auto:
     def __init__(self, settings: NodeSettings, own: RegionNodes, peers: RegionNodes, witness: Witness) -> None:
         self._settings, self._own, self._peers, self._witness = settings, own, peers, witness
 
-    def run(self, steps: lease.Steps[lease.R]) -> lease.R:
+    def run[R](self, steps: lease.Steps[R]) -> R:
         return perform(steps, self._own, self._peers, self._witness)
 
     def status(self) -> auto.AutoStatus:

@@ -27,7 +27,7 @@ from __future__ import annotations
 from collections.abc import Collection, Generator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
-from typing import Any, TypeVar
+from typing import Any
 
 from ..nodes.guard import FENCED, MEMBER, VOTING, Guard
 from ..nodes.status import Status, Statuses, majority, served_by
@@ -110,9 +110,8 @@ class Sleep:
     seconds: float
 
 
-R = TypeVar("R")
 Action = Step | Swap | SetSwitch | Sleep
-Steps = Generator[Action, Any, R]
+type Steps[R] = Generator[Action, Any, R]
 
 
 def switch(nodes: Statuses) -> Switch:

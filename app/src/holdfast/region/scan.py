@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from hashlib import blake2b, sha1
-from typing import Any, TypeVar
+from typing import Any
 
 from ..ap.divergence import page_keys
 from ..nodes import scripts
@@ -22,8 +22,6 @@ from ..nodes.link import NodeLink
 from ..nodes.links import Links
 from ..nodes.scripts import Script
 from ..settings import Address, RedisAccess
-
-T = TypeVar("T")
 
 PAGE_KEYS = 1000
 MAX_PAGES_IN_FLIGHT = 8
@@ -201,7 +199,7 @@ class Walk:
         return True
 
 
-def prefetch(started: Iterable[T]) -> Iterator[T]:
+def prefetch[T](started: Iterable[T]) -> Iterator[T]:
     """Yield the items in order, reading up to ``MAX_PAGES_IN_FLIGHT`` ahead so that their requests overlap."""
     in_flight: deque[T] = deque()
     for item in started:

@@ -21,7 +21,7 @@ from __future__ import annotations
 from collections.abc import Generator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
-from typing import Any, TypeVar
+from typing import Any
 
 from ..nodes.guard import FENCED, VOTING, Guard, membership_mismatch
 from ..nodes.status import Status, Statuses, majority, served_by
@@ -61,8 +61,7 @@ class Vote:
     value: str
 
 
-R = TypeVar("R")
-Steps = Generator[Step | Move | Vote, Any, R]
+type Steps[R] = Generator[Step | Move | Vote, Any, R]
 
 
 def record(epoch: int, value: str) -> str:

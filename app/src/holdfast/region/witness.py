@@ -13,7 +13,7 @@ from ..nodes.links import Gathering, Links, drive
 from ..nodes.poll import RegionNodes, list_clients
 from ..settings import NodeSettings
 from .auto import REPORT_STALE_MS, Report, View
-from .lease import Action, R, Record, SetSwitch, Sleep, Step, Steps, Swap
+from .lease import Action, Record, SetSwitch, Sleep, Step, Steps, Swap
 
 NAME = "witness"
 
@@ -63,7 +63,7 @@ class Witness:
         return next((outcome.value for outcome in outcomes if isinstance(outcome, Answer)), None)
 
 
-def perform(
+def perform[R](
     steps: Steps[R],
     own: RegionNodes,
     peers: RegionNodes,

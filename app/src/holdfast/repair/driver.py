@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from typing import Any, TypeVar
+from typing import Any
 
 from ..cp.contract import GuardMismatch, NotDone, Query, Store
 from ..cp.storage import queried, query_word, stored
@@ -40,7 +40,6 @@ from .verify_steps import VerifyStep
 PAGE_KEYS, FETCH_BYTES = 500, 256 * 1024
 #: Pause after a round in which some node did not answer.
 PAUSE_SEC = 0.3
-T = TypeVar("T")
 
 
 class RepairNodes:
@@ -58,7 +57,7 @@ class RepairNodes:
     def __exit__(self, *_exc_info: object) -> None:
         self._links.stop()
 
-    def drive(self, steps: Steps[T]) -> T:
+    def drive[T](self, steps: Steps[T]) -> T:
         """Run a procedure to completion. Propagates its ``Stopped``."""
         return drive(steps, self._round)
 

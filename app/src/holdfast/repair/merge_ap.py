@@ -168,7 +168,7 @@ class ApMerge:
                 calls.append((origin, scripts.AP_SCAN, keys, [cursor, part]))
             applied, *following = self._nodes.ask_all(calls)
             _reply(self._target, applied)
-            merged += count
+            merged += int(count)
             progress(merged)
             if not following:
                 return merged

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Generator, Iterable
 from dataclasses import dataclass
 from enum import IntEnum
-from typing import Any, TypeVar
+from typing import Any
 
 from ..cp.contract import GuardedRequest, GuardMismatch, NotDone, Reply
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, membership_mismatch, recorded
@@ -178,8 +178,7 @@ class Fetched:
 Step = Inspect | SwapGuard | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | DropKeys | VerifyStep
 StepReply = NodeState | Done | Rows | Older | Fetched | Found | Reply | GuardMismatch | NotDone
 Round = list[tuple[str, Step]]
-T = TypeVar("T")
-Steps = Generator[Round, list[StepReply], T]
+type Steps[T] = Generator[Round, list[StepReply], T]
 #: Called with (phase, source, keys scanned, keys copied).
 Progress = Callable[[str, str, int, int], None]
 

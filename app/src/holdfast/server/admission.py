@@ -12,7 +12,6 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TypeVar
 
 from ..errors import OVERLOADED, NoQuorum, NoRoom, ServiceError, Unavailable
 from ..settings import Settings
@@ -29,8 +28,6 @@ MIN_WINDOW_BYTES = 3 << 19
 KNOWN_SIZES = 8192
 #: A read is repeated if its value does not fit, and once more if the value has grown meanwhile.
 ATTEMPTS = 3
-
-Result = TypeVar("Result")
 
 
 @dataclass(slots=True, eq=False)
@@ -70,7 +67,7 @@ class Admission:
                 raise _no_room()
             claim.connection.note_progress()  # or the wait would count as the client's stall
 
-    def run(self, claim: Claim, operation: Callable[[], Result], reads: str | None, sends: int = 0) -> Result:
+    def run[Result](self, claim: Claim, operation: Callable[[], Result], reads: str | None, sends: int = 0) -> Result:
         """Run an operation on the nodes when it is the request's turn.
 
         ``sends`` is the size of the value that it writes. ``reads`` is the key or listing that it fetches, if any, and
@@ -103,7 +100,7 @@ class Admission:
                     self._remember(reads, claim.received)
         raise _no_room()
 
-    def fetch(
+    def fetch[Result](
         self, claim: Claim, read: Callable[[], Result], reads: str, size_of: Callable[[Result], int], seconds: float
     ) -> Result:
         """Like ``run``, and reserve ``size_of(result)`` bytes for the response.

@@ -13,7 +13,6 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
-from typing import Generic, TypeVar
 
 from .mailbox import Mailbox
 
@@ -27,8 +26,6 @@ EVICT_SEC = 1.0
 #: The files that hold a container's memory limit, in cgroup v2 and v1.
 _LIMIT_FILES = ("memory.max", "memory/memory.limit_in_bytes")
 
-Holder = TypeVar("Holder")
-
 
 def container_limit(cgroup: Path = Path("/sys/fs/cgroup")) -> int:
     """The container's memory limit in bytes, or DEFAULT_LIMIT_BYTES if there is none."""
@@ -39,7 +36,7 @@ def container_limit(cgroup: Path = Path("/sys/fs/cgroup")) -> int:
     return DEFAULT_LIMIT_BYTES
 
 
-class Budget(Generic[Holder]):
+class Budget[Holder]:
     """A memory budget that tracks how many bytes each holder has reserved, and for which token.
 
     A reservation must leave as much free as it takes, so that small ones still fit when large ones do not. A sole

@@ -83,7 +83,9 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
     }
     keyed = [key, _SESSION, _COOKIE] if mode == "ap" else [key]
     etag = {"ETag": {"schema": text, "required": True, "description": "the version, in double quotes"}}
-    headers = etag | {"Holdfast-Expires": {"schema": number, "description": "the deadline in Unix milliseconds"}}
+    headers: dict[str, Any] = etag | {
+        "Holdfast-Expires": {"schema": number, "description": "the deadline in Unix milliseconds"}
+    }
     if mode == "ap":
         about = {"Source": text, "Stale": flag, "Staleness-Ms": number, "Read-Your-Writes": flag}
         headers |= {f"Holdfast-{name}": {"schema": schema} for name, schema in about.items()}

@@ -13,7 +13,7 @@ from ansible_patches.prepared_workers import run_in_place, start_process  # noqa
 
 
 class Here(WorkerProcess):
-    def start(self):  # since ansible-core 2.21 these two wait for the main thread
+    def start(self):  # these two wait for the main thread
         (start_process if self._task.action.endswith(("add_host", "group_by")) else run_in_place)(self)
 
 
