@@ -1,5 +1,7 @@
 """The operations of /v1/kv."""
 
+from __future__ import annotations  # otherwise, from Python 3.14, `list` in an annotation would mean the method
+
 import base64
 import contextlib
 import copy

@@ -3,6 +3,8 @@
 Progress is shown only if Ansible's own output goes to a log; the summary is always shown.
 """
 
+from __future__ import annotations
+
 import contextlib
 import json
 import os
