@@ -65,6 +65,8 @@ CONNECTIONS = 1000
 CROWDED_SEC = 0.25
 #: Limit on unsent response bytes in the kernel, whose buffers count against the container's memory.
 UNSENT_BYTES = 32768
+#: A Python that was built with old kernel headers, such as conda's, lacks the name. 25 is Linux's value.
+TCP_NOTSENT_LOWAT: int = getattr(socket, "TCP_NOTSENT_LOWAT", 25)
 #: Bodies up to this many bytes are read on the fast path; larger ones by gunicorn.
 FAST_BODY = 65536
 #: The fast path reads a body before it checks the token, so the budget counts all such bodies under this name.
@@ -98,7 +100,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         gc.set_threshold(GC_THRESHOLD)
         tcp = self.sockets[0]  # connections inherit its options
         tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)
+        tcp.setsockopt(socket.IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES)
         batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
         acceptor = Acceptor(self.sockets, partial(self._serve, tcp.getsockname()), CONNECTIONS, batch)
         while self.alive:
