@@ -18,6 +18,8 @@ from holdfast_ops import paths
 PREDATE_CHECKS = ("bin/lab", "plugins/strategy/mitogen_linear.py")
 #: The service has its own mypy settings, and tests need no annotations.
 NOT_TYPE_CHECKED = ("app/", "molecule/", "tests/")
+#: The oldest Python in client/pyproject.toml. The tests run on a newer one.
+CLIENT_PYTHON = "3.11"
 PYTHON_SHEBANG = re.compile(rb"#!.*\bpython")
 SHELL_SHEBANG = re.compile(rb"#!.*\b(ba|da)?sh\b")
 
@@ -66,6 +68,7 @@ def commands(root: Path = paths.ROOT) -> list[list[str]]:
         ["ansible-lint", "--offline", "-q", "--exclude", "roles/"],
         ["mypy", *(name for name in python if not name.startswith(NOT_TYPE_CHECKED))],
         ["mypy", "--config-file", "app/pyproject.toml", "--cache-dir", ".mypy_cache/app", "app/src/holdfast"],
+        ["mypy", "--python-version", CLIENT_PYTHON, "--cache-dir", ".mypy_cache/client", "client/src"],
         ["yamllint", "--strict", "."],
         ["mkdocs", "build", "--strict"],
         ["ruff", "check", ".", *scripts],
