@@ -126,8 +126,12 @@ def test_an_ap_instance_at_a_cp_instances_address_gets_no_requests(shared, tmp_p
         wait_for("the edge notices", lambda: zone.stats()["cp_zone", "app_cp_1"]["status"] == "DOWN")
         ap = shared.run("serve", "ap", LISTEN=zone.listen[1])
         wait_for("the AP instance is ready", ap.ready)
-        wait_for("the edge checks it", lambda: zone.stats()["cp_zone", "app_cp_1"]["check_status"].startswith("L7"))
-        assert zone.stats()["cp_zone", "app_cp_1"]["check_status"] == "L7RSP"
+
+        def answered_check():  # a check times out if it arrives while the worker starts
+            status = zone.stats()["cp_zone", "app_cp_1"]["check_status"]
+            return status.startswith("L7") and status != "L7TOUT" and status
+
+        assert wait_for("the instance answers a check", answered_check) == "L7RSP"
         assert zone.request("POST", "/write/swapped", b"v", headers=TO_FIRST).json["mode"] == "cp"
 
 
