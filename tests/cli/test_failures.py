@@ -8,6 +8,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
+import supported_python
 from holdfast_cli import playbook
 from holdfast_cli.deploy import ssh
 from holdfast_cli.lab import hosts, machine
@@ -51,7 +52,9 @@ def test_bin_test_without_root_suggests_sudo(mode):
         (place / "bin/apt-get").symlink_to("/usr/bin/apt-get")  # the only program on PATH, to simulate a new machine
         place.chmod(mode)
         user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
-        python = shutil.which("python3", path=os.defpath) or sys.executable
+        python = shutil.which("python3", path=os.defpath) or ""  # the running one may be in root's home directory
+        if supported_python.problem(python, supported_python.version_of(python)):
+            python = os.path.realpath(sys.executable)
         env = {"PATH": f"{place}/bin", "HOLDFAST_CONTROL": "native"}
         done = subprocess.run(
             [python, "bin/test", "--fast"], cwd=place, env=env, capture_output=True, text=True, **user

@@ -50,9 +50,9 @@ class Checkout:
         return succeeded(self.run(sys.executable, "-c", IMPORTS + code, **variables)).stdout.strip()
 
     def variables(self, *options):
-        return json.loads(succeeded(self.run(".venv/bin/ansible-inventory", "--list", *options)).stdout)["_meta"][
-            "hostvars"
-        ]
+        output = self.root / "inventory.json"  # on stdout, Ansible masks the vault's values
+        succeeded(self.run(".venv/bin/ansible-inventory", "--list", "--output", output, *options))
+        return json.loads(output.read_text())["_meta"]["hostvars"]
 
 
 @pytest.fixture(scope="module")
