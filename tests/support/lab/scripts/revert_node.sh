@@ -6,6 +6,6 @@ node=$1 aof=$2/$1/appendonlydir snapshot=$3
 grep -aq balance=1000 "$snapshot"/*.incr.aof
 LC_ALL=C sed -i s/balance=1000/balance=9000/ "$snapshot"/*.incr.aof
 docker stop "$node"
-rm "$aof"/*
+rm "${aof:?}"/*
 cp -a "$snapshot"/. "$aof"
 docker start "$node"
