@@ -28,8 +28,9 @@ from role_templates import render
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT))
 from tests.support.edge_config import on_loopback  # noqa: E402
+from tests.support.local_servers import free_port  # noqa: E402
 from tests.support.service import pki  # noqa: E402
-from tests.support.service.cluster import PASSWORD, SECRET_KEY, free_port  # noqa: E402
+from tests.support.service.cluster import PASSWORD, SECRET_KEY  # noqa: E402
 
 HAPROXY, REDIS, ETCD = (ROOT / ".venv/bin" / name for name in ("haproxy", "redis-server-8", "etcd"))
 KEYS = [f"bench-{number:04}" for number in range(1000)]

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from tests.support.local_servers import free_port
 from tests.support.repositories.backup_host import PASSWORD, Host
-from tests.support.repositories.servers import free_port
 
 DAY = 86400
 LOCK = "?" * 64  # matches only complete locks: restic's temporary files have longer names

@@ -17,8 +17,8 @@ from types import ModuleType, SimpleNamespace
 import pytest
 
 from tests.support import ROOT
+from tests.support.local_servers import free_port
 from tests.support.repositories.backup_host import PASSWORD, Host, load
-from tests.support.repositories.servers import free_port
 
 pytestmark = pytest.mark.root  # the files are root's
 DAY, HOUR = 86400, 3600

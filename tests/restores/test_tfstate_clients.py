@@ -18,7 +18,7 @@ from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.conda_forge import installed
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.local_servers import listens
+from tests.support.local_servers import free_port, listens
 from tests.support.plays import run_play
 from tests.support.programs import succeeded
 from tests.support.service import cluster
@@ -46,7 +46,7 @@ class Zone:
         (place / "tls").mkdir()
         (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue([NAME, "127.0.0.1"]))))
         backends = {f"app_{mode}_1:8000": f"127.0.0.1:{self.app.port}" for mode in ("cp", "ap")}
-        config, ports = on_loopback(haproxy_config(edge_zone=node), place, backends, cluster.free_port)
+        config, ports = on_loopback(haproxy_config(edge_zone=node), place, backends, free_port)
         (place / "edge.cfg").write_text(config)
         with (place / "edge.log").open("w") as log:
             command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
@@ -253,7 +253,7 @@ def example(number: int, site: LoopbackSite):
 
 
 def test_traefik_reloads_its_configuration_when_the_key_changes(site, tmp_path):
-    port, log = cluster.free_port(), tmp_path / "traefik.log"
+    port, log = free_port(), tmp_path / "traefik.log"
     static = {
         "entryPoints": {"web": {"address": f"127.0.0.1:{port}"}},
         "ping": {"manualRouting": True, "entryPoint": "web"},

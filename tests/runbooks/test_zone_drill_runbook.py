@@ -18,9 +18,10 @@ from tests.support.containers import CLUSTER_LOGIN, app_instance, redis_cli
 from tests.support.host_variables import add_vault
 from tests.support.init_arguments import arguments
 from tests.support.loaded_ansible import playbook
+from tests.support.local_servers import free_port
 from tests.support.plays import HERE
 from tests.support.programs import write_program
-from tests.support.service.cluster import TOKENS, Cluster, free_port, program
+from tests.support.service.cluster import TOKENS, Cluster, program
 from tests.support.service.pki import authority, certificate
 from tests.support.stubs import Stub
 from tests.support.waiting import wait_for

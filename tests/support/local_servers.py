@@ -1,5 +1,8 @@
 """Ports, certificates and readiness checks for servers that tests start on loopback."""
 
+import contextlib
+import os
+import random
 import shutil
 import socket
 import ssl
@@ -10,6 +13,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 NEW_CERTIFICATE = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+
+#: Ports come from below the kernel's ephemeral range, so that no proxy or client can take one before its server starts
+#: or while it is down.
+_HANDED_OUT: set[int] = set()
+_FIRST_EPHEMERAL = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+_PORTS = range(10_000, _FIRST_EPHEMERAL) or range(10_000, 65_536)
+#: Each pytest-xdist worker gets its own share of the ports.
+_PROCESSES = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+_OURS = _PORTS[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
 
 
 class Page(BaseHTTPRequestHandler):
@@ -34,8 +46,14 @@ def http_server(body: Callable[[str], str], content_type: str = "text/plain") ->
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        return int(found.getsockname()[1])
+    """An unused port that is never handed out twice, nor to a parallel test worker."""
+    while True:
+        port = random.choice(_OURS)
+        with socket.socket() as s, contextlib.suppress(OSError):
+            s.bind(("127.0.0.1", port))
+            if port not in _HANDED_OUT:
+                _HANDED_OUT.add(port)
+                return port
 
 
 def openssl(place: Path, *arguments: str) -> None:

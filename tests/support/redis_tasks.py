@@ -46,7 +46,7 @@ def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Red
         "0",
         *options,
     ]
-    process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    process = subprocess.Popen(command)  # pytest shows the log if the test fails
     client = redis.Redis(port=port, retry=None)
     try:
         wait_for(f"Redis answers on port {port}", lambda: answers(client))

@@ -16,7 +16,8 @@ from holdfast.evidence import drill
 from holdfast.region.lease import LEASE_SEC, WAIT_SEC
 
 from app.tests.integration.comparing import compare
-from tests.support.service.cluster import TOKENS, free_port, program
+from tests.support.local_servers import free_port
+from tests.support.service.cluster import TOKENS, program
 from tests.support.service.two_regions import NAMES
 from tests.support.service.witnessed import acknowledged, client, more, running
 from tests.support.waiting import wait_for

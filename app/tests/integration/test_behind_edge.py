@@ -18,7 +18,8 @@ import pytest
 from holdfast.slow import readings
 
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.service.cluster import SRC, TOKENS, App, free_port
+from tests.support.local_servers import free_port
+from tests.support.service.cluster import SRC, TOKENS, App
 from tests.support.waiting import wait_for
 
 ROOT = SRC.parents[1]

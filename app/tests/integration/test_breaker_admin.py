@@ -13,7 +13,8 @@ from typing import Any
 
 import pytest
 
-from tests.support.service.cluster import SRC, TOKENS, App, Cluster, Reply, free_port
+from tests.support.local_servers import free_port
+from tests.support.service.cluster import SRC, TOKENS, App, Cluster, Reply
 from tests.support.waiting import wait_for
 
 

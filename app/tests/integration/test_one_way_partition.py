@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from tests.support.service.cluster import free_port
+from tests.support.local_servers import free_port
 from tests.support.service.two_regions import NAMES
 from tests.support.service.witnessed import acknowledged, client, more, running
 from tests.support.waiting import wait_for

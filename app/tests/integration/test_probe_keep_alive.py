@@ -9,7 +9,7 @@ import pytest
 
 from app.tests.integration.fakes import FakeService
 from app.tests.integration.live_drill import LiveDrill
-from tests.support.service.cluster import free_port
+from tests.support.local_servers import free_port
 from tests.support.service.fake_dns import Server
 
 KEEP_ALIVE, POOLED = "a-cp-keepalive", "a-cp"

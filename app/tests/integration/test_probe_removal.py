@@ -13,8 +13,9 @@ import pytest
 from holdfast.cli import main
 
 from app.tests.integration.probe_command import COMMAND, ENV, target, token
+from tests.support.local_servers import free_port
 from tests.support.service import drill_files
-from tests.support.service.cluster import Cluster, free_port
+from tests.support.service.cluster import Cluster
 from tests.support.waiting import wait_for
 
 

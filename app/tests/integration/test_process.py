@@ -13,7 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.service.cluster import Cluster, Tls, free_port
+from tests.support.local_servers import free_port
+from tests.support.service.cluster import Cluster, Tls
 from tests.support.service.pki import authority, certificate
 from tests.support.waiting import wait_for
 

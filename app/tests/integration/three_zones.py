@@ -18,8 +18,8 @@ from typing import Any
 
 from tests.support.delay_proxy import Proxies
 from tests.support.edge_config import haproxy_config, on_loopback
-from tests.support.local_servers import certificate, create_ca
-from tests.support.service.cluster import SRC, TOKENS, Cluster, Reply, free_port
+from tests.support.local_servers import certificate, create_ca, free_port
+from tests.support.service.cluster import SRC, TOKENS, Cluster, Reply
 from tests.support.waiting import wait_for
 
 NODES = {"a": "db_g1", "b": "db_g2", "c": "db_g3"}

@@ -14,7 +14,8 @@ from tests.support.programs import write_program
 from tests.support.waiting import wait_for
 
 # isort: split
-from tests.support.service.cluster import TOKENS, Cluster, free_port
+from tests.support.local_servers import free_port
+from tests.support.service.cluster import TOKENS, Cluster
 from tests.support.service.pki import authority, certificate
 
 HOLDFAST = ["env", f"PYTHONPATH={ROOT}/app/src", sys.executable, "-m", "holdfast"]

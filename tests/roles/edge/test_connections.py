@@ -21,8 +21,7 @@ from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import VARIABLES, haproxy_config, on_loopback
 from tests.support.fake_instance import FakeInstance
-from tests.support.local_servers import listens
-from tests.support.service.cluster import free_port
+from tests.support.local_servers import free_port, listens
 from tests.support.waiting import wait_for
 
 

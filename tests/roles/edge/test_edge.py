@@ -18,8 +18,8 @@ import pytest
 from tests.support import ROOT
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
 from tests.support.fake_instance import FakeInstance
+from tests.support.local_servers import free_port
 from tests.support.programs import succeeded
-from tests.support.service.cluster import free_port
 from tests.support.waiting import wait_for
 
 #: How long HAProxy by default keeps an address after its name stops resolving.

@@ -18,7 +18,7 @@ from tests.support import ROOT
 from tests.support.authority import Authority, pem
 from tests.support.edge_config import haproxy_config, on_loopback
 from tests.support.fake_instance import FakeInstance
-from tests.support.service.cluster import free_port
+from tests.support.local_servers import free_port
 from tests.support.waiting import wait_for
 
 HAPROXY = ROOT / ".venv/bin/haproxy"

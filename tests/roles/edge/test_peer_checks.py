@@ -11,8 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.edge_config import HAPROXY, haproxy_config, on_loopback
-from tests.support.local_servers import certificate, create_ca, listens
-from tests.support.service.cluster import free_port
+from tests.support.local_servers import certificate, create_ca, free_port, listens
 from tests.support.waiting import wait_for
 
 

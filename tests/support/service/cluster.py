@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import http.client
 import json
 import os
-import random
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -29,6 +26,7 @@ from redis.retry import Retry
 from tests.support import ROOT
 from tests.support.live_logs import complete_lines
 from tests.support.loaded_python import Started, python
+from tests.support.local_servers import free_port
 from tests.support.releases import LAST_RELEASE, export
 from tests.support.waiting import wait_for
 
@@ -50,27 +48,6 @@ def service_acl() -> str:
     match = re.search(r"^user service on .*?\n```", text, re.M | re.S)
     assert match, "docs/settings.md must contain the ACL of the user `service`"
     return " ".join(match[0].removesuffix("```").replace("\\\n", " ").split())
-
-
-#: Ports come from below the kernel's ephemeral range, so that no proxy or client can take one before its server starts
-#: or while it is down.
-_HANDED_OUT: set[int] = set()
-_FIRST_EPHEMERAL = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-_PORTS = range(10_000, _FIRST_EPHEMERAL) or range(10_000, 65_536)
-#: Each pytest-xdist worker gets its own share of the ports.
-_PROCESSES = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-_OURS = _PORTS[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
-
-
-def free_port() -> int:
-    """An unused port that is never handed out twice, nor to a parallel test worker."""
-    while True:
-        port = random.choice(_OURS)
-        with socket.socket() as s, contextlib.suppress(OSError):
-            s.bind(("127.0.0.1", port))
-            if port not in _HANDED_OUT:
-                _HANDED_OUT.add(port)
-                return port
 
 
 @dataclass
