@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import http.server
 import json
+import select
 import signal
 import socket
 import threading
@@ -77,6 +78,25 @@ def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_p
         cert, key = map(str, foreign)
         found = findings(cluster, REDIS_TLS_CERT_FILE=cert, REDIS_TLS_KEY_FILE=key)
         assert "client certificate" in found["NodeDown db_g1"]
+
+
+def test_a_rejected_client_certificate_is_named_if_the_node_hangs_up_before_the_request(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    request = bare._request
+
+    def after_the_reset(connected, *arguments):
+        hang_up = select.poll()
+        hang_up.register(connected, select.POLLRDHUP)
+        assert hang_up.poll(10_000)
+        return request(connected, *arguments)
+
+    monkeypatch.setattr(bare, "_request", after_the_reset)
+    ca, other = authority(tmp_path, "ca"), authority(tmp_path, "other")
+    mine, (cert, key) = (certificate(tmp_path, of, f"of-{of.name}", "IP:127.0.0.1") for of in (ca, other))
+    with Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine)) as cluster:
+        access = load_redis(cluster.env("cp", REDIS_TLS_CERT_FILE=str(cert), REDIS_TLS_KEY_FILE=str(key)))
+        assert "client certificate" in bare.reach(Address("127.0.0.1", cluster.nodes["db_g1"].port), access)
 
 
 def test_an_unreachable_host_is_distinguished_from_a_hung_node(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import socket
 import ssl
 import struct
@@ -92,7 +93,8 @@ def _request(connected: socket.socket, access: RedisAccess, size: int, deadline:
     request = _encode("HELLO", "2", "AUTH", access.username, access.password, "SETNAME", access.client_name)
     if size:
         request += _encode("INFO", "default", "x" * size)  # an unknown section is ignored
-    _until(deadline, connected).sendall(request)
+    with contextlib.suppress(ConnectionError):  # a node that has already hung up may have left a TLS alert to read
+        _until(deadline, connected).sendall(request)
     replies = b""
     while len(replies) <= size and not any(line.startswith(b"-") for line in replies.splitlines()):
         if not (received := _until(deadline, connected).recv(65536)):
