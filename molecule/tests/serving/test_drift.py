@@ -4,6 +4,8 @@ import re
 import shlex
 import subprocess
 
+import pytest
+
 from tests.support import ROOT
 from tests.support.lab.clients import USERS_ENVIRONMENT, play, wait_until_ready
 from tests.support.lab.drift import CHANGES, differences, health
@@ -18,6 +20,7 @@ def test_a_deployed_host_has_no_difference(lab, host_name):
     assert found == '{"differences": [], "unchecked": {}}'
 
 
+@pytest.mark.long
 def test_health_names_each_change_and_the_playbook_repairs_it(lab):
     wait_until_ready(lab)
     for command in CHANGES.values():
@@ -32,6 +35,7 @@ def test_health_names_each_change_and_the_playbook_repairs_it(lab):
     wait_until_ready(lab)
 
 
+@pytest.mark.long
 def test_a_kernel_setting_that_breaks_a_zone_stops_there_and_reverting_it_repairs_the_zone(lab):
     def forwarding():
         return [lab.host(host).check_output(f"sysctl -n {FORWARDING}") for host in ("lab-a1", "lab-b1")]
