@@ -117,6 +117,11 @@ def test_the_kit_and_the_inventorys_backup_use_the_vaults_password(home):
     assert in_kit == "True" and PROD.decrypt(archive)
 
 
+@pytest.mark.parametrize("words", ["token list", "secrets --syntax-check"])
+def test_commands_show_no_python_warnings_of_their_libraries(home, words):
+    assert "Warning: " not in run(home, *words.split()).stderr
+
+
 @pytest.mark.long
 def test_token_commands_keep_the_vault_password_and_suggest_a_fix_for_a_reverted_revocation(home):
     succeeded(run(home, "secrets"))
