@@ -64,7 +64,10 @@ USUAL = ("-m", "holdfast")
 
 def release_options(directory: Path, release: str = LAST_RELEASE) -> dict[str, Any]:
     """Export a release to ``directory``, and return the options with which ``Cluster.run`` starts it."""
-    return {"launch": USUAL, "PYTHONPATH": str(export(release, directory, "app/src") / "app/src")}
+    source = export(release, directory, "app/src") / "app/src"
+    # Earlier releases need this constant. Their images' Python has it, but conda-forge's does not.
+    (source / "sitecustomize.py").write_text("import socket\n\nsocket.TCP_NOTSENT_LOWAT = 25\n")
+    return {"launch": USUAL, "PYTHONPATH": str(source)}
 
 
 def loaded() -> str:
