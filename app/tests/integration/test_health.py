@@ -9,6 +9,7 @@ import select
 import signal
 import socket
 import threading
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -67,21 +68,32 @@ def test_an_unconfirmed_region_gets_the_open_region_command(regions: Regions) ->
     assert "docker compose" in found["ZoneNotReady"]
 
 
-def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_path: Path) -> None:
-    ca, other = authority(tmp_path, "ca"), authority(tmp_path, "other")
-    mine, foreign = (certificate(tmp_path, of, f"of-{of.name}", "IP:127.0.0.1") for of in (ca, other))
+@pytest.fixture
+def secured(tmp_path: Path) -> Iterator[Cluster]:
+    ca = authority(tmp_path, "ca")
+    mine = certificate(tmp_path, ca, "mine", "IP:127.0.0.1")
     with Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine)) as cluster:
-        assert "password" in findings(cluster, REDIS_USERNAME="nobody")["NodeDown db_g1"]
-        found = findings(cluster, REDIS_TLS_CA_FILE=str(other.with_suffix(".crt")))
-        assert "its certificate" in found["NodeDown db_g1"]
-        assert "rotate_certificates.yml" in found["NodeDown db_g1"]
-        cert, key = map(str, foreign)
-        found = findings(cluster, REDIS_TLS_CERT_FILE=cert, REDIS_TLS_KEY_FILE=key)
-        assert "client certificate" in found["NodeDown db_g1"]
+        yield cluster
+
+
+@pytest.fixture
+def foreign(tmp_path: Path) -> Tls:
+    """A CA that the nodes do not trust, and a certificate from it."""
+    ca = authority(tmp_path, "other")
+    return Tls(ca.with_suffix(".crt"), *certificate(tmp_path, ca, "foreign", "IP:127.0.0.1"))
+
+
+def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(secured: Cluster, foreign: Tls) -> None:
+    assert "password" in findings(secured, REDIS_USERNAME="nobody")["NodeDown db_g1"]
+    found = findings(secured, REDIS_TLS_CA_FILE=str(foreign.ca))
+    assert "its certificate" in found["NodeDown db_g1"]
+    assert "rotate_certificates.yml" in found["NodeDown db_g1"]
+    found = findings(secured, REDIS_TLS_CERT_FILE=str(foreign.cert), REDIS_TLS_KEY_FILE=str(foreign.key))
+    assert "client certificate" in found["NodeDown db_g1"]
 
 
 def test_a_rejected_client_certificate_is_named_if_the_node_hangs_up_before_the_request(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    secured: Cluster, foreign: Tls, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     request = bare._request
 
@@ -92,11 +104,8 @@ def test_a_rejected_client_certificate_is_named_if_the_node_hangs_up_before_the_
         return request(connected, *arguments)
 
     monkeypatch.setattr(bare, "_request", after_the_reset)
-    ca, other = authority(tmp_path, "ca"), authority(tmp_path, "other")
-    mine, (cert, key) = (certificate(tmp_path, of, f"of-{of.name}", "IP:127.0.0.1") for of in (ca, other))
-    with Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine)) as cluster:
-        access = load_redis(cluster.env("cp", REDIS_TLS_CERT_FILE=str(cert), REDIS_TLS_KEY_FILE=str(key)))
-        assert "client certificate" in bare.reach(Address("127.0.0.1", cluster.nodes["db_g1"].port), access)
+    access = load_redis(secured.env("cp", REDIS_TLS_CERT_FILE=str(foreign.cert), REDIS_TLS_KEY_FILE=str(foreign.key)))
+    assert "client certificate" in bare.reach(Address("127.0.0.1", secured.nodes["db_g1"].port), access)
 
 
 def test_an_unreachable_host_is_distinguished_from_a_hung_node(
