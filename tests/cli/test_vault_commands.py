@@ -117,9 +117,9 @@ def test_the_kit_and_the_inventorys_backup_use_the_vaults_password(home):
     assert in_kit == "True" and PROD.decrypt(archive)
 
 
-@pytest.mark.parametrize("words", ["token list", "secrets --syntax-check"])
-def test_commands_show_no_python_warnings_of_their_libraries(home, words):
-    assert "Warning: " not in run(home, *words.split()).stderr
+def test_commands_show_no_python_warnings_of_their_libraries(home):
+    for words in ("secrets --syntax-check", "secrets", "token list"):
+        assert "Warning: " not in succeeded(run(home, *words.split())).stderr
 
 
 @pytest.mark.long
