@@ -68,12 +68,14 @@
           tags: [exporters, upkeep]
       when: exporters_monitors | length > 0
 
-    # Also without monitors, for `holdfast health`.
+    # `holdfast health` needs it without monitors too. This playbook then takes no lock and does not check the checkout,
+    # so it installs the inspection only as part of site.yml or a runbook, which have done both.
     - name: Install the inspection
       ansible.builtin.import_role:
         name: inspection
         tasks_from: install
         rolespec_validate: false
+      when: exporters_monitors | length > 0 or preflight_passed | default(false) | bool
 
 - name: Export files for an external Prometheus and Grafana
   hosts: zones:operations

@@ -127,8 +127,13 @@ def test_the_playbook_explains_a_go_template_without_unsafe(host):
     assert code == 2 and "!unsafe" in output and "changed=0" in output, output
 
 
-def test_with_monitoring_off_the_playbook_only_installs_the_inspection(host):
-    given = {"monitoring_wanted": False, "zone": "a", "region": "east"}
+def test_with_monitoring_off_the_playbook_touches_no_host(host):
+    code, output, _ = host.ansible(ROOT / "playbooks/monitoring.yml", monitoring_wanted=False, zone="a", region="east")
+    assert code == 0 and " ok=0 " in output, output
+
+
+def test_with_monitoring_off_a_whole_deployment_still_installs_the_inspection(host):
+    given = {"monitoring_wanted": False, "zone": "a", "region": "east", "preflight_passed": True}
     code, output, _ = host.ansible(ROOT / "playbooks/monitoring.yml", "--check", **given)
     assert code == 0 and set(re.findall(r"TASK \[(.*?)(?: : .*)?\]", output)) == {"inspection"}, output
 
