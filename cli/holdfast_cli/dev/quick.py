@@ -12,7 +12,7 @@ from .commands import bounded, pytest
 #: The state of the checkout in which the last quick run passed.
 PASSED_ON = paths.LOGS / "quick.passed"
 INTEGRATION = "app/tests/integration"
-#: One test on real Redis for each of the README's claims.
+#: One test on real Redis for each of the README's claims, and one for access control.
 CLAIMS = {
     "CP is linearizable": "test_linearizability.py::test_every_key_is_linearizable_under_lag_kills_pauses_and_cuts",
     "locks are exclusive": (
@@ -28,6 +28,7 @@ CLAIMS = {
     ),
     "a switchover loses no write": "test_switchover.py::test_the_switchover_waits_for_all_workers_and_loses_no_write",
     "a backup restores": "test_backup.py::test_a_restore_between_two_writes_has_only_the_first",
+    "a token reaches only its keys": "test_kv.py::test_a_token_reaches_only_its_prefixes_on_every_route",
 }
 #: Run with all their seeds. With a tenth, a rare fault may never take effect, which fails the test.
 SIMULATIONS = (
