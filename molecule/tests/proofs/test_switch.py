@@ -63,11 +63,9 @@ def released(tmp_path_factory):
         return
     export(RELEASED, root)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-    succeeded(
-        subprocess.run(
-            [OLD_RELEASES_PYTHON, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True
-        )
-    )
+    # That release creates its virtualenv with the first python3 on the PATH, whichever Python runs bin/lab.
+    old_python_first = USERS_ENVIRONMENT | {"PATH": f"{Path(OLD_RELEASES_PYTHON).parent}:{USERS_ENVIRONMENT['PATH']}"}
+    succeeded(subprocess.run([root / "bin/lab"], cwd=root, env=old_python_first, capture_output=True, text=True))
     yield Released(root)
     if not kept:
         subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
