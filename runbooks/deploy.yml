@@ -66,9 +66,11 @@
         name: redis_node
         tasks_from: observe
 
+    # A group lists its hosts as their workers finish. One at a time keeps the inventory's order, with the canary first.
     - name: Group the hosts by region state
       ansible.builtin.group_by:
         key: "versions_{{ 'serving' if redis_node_roles.values() | unique == ['primary'] else 'standing_by' }}"
+      throttle: 1
 
     - name: Read the running version
       ansible.builtin.import_role:
