@@ -73,8 +73,10 @@ def test_a_session_moves_to_another_zone(cluster: Cluster) -> None:
     moved = there.write("k2", "also mine", headers=headers)
     assert cookie(moved).startswith("HOLDFAST_SESSION=db_g2~")  # type: ignore[union-attr]
     headers = cookie_header(cookie(moved))
-    missing = there.read("k", headers=headers)
-    assert (missing.status, missing.json["read_your_writes"]) == (404, False), "no single node has both writes yet"
+    for app in (here, there):
+        for key, value in {"k": "mine", "k2": "also mine"}.items():
+            answer = app.read(key, headers=headers).json
+            assert (answer.get("value"), answer["read_your_writes"]) == (value, False), "no node has both writes yet"
     cluster.run("replicate", "ap", "db_g2")
     wait_for("replicated", lambda: there.read("k", headers=headers).json.get("source") == "db_g2")
     assert honoured(there, "k", headers) is True
@@ -93,6 +95,19 @@ def test_a_session_whose_record_is_unreachable_reports_no_read_your_writes(clust
     assert honoured(there, "k2", cookie_header(cookie(moved))) is False, "the lost node's write is missing"
     fresh = there.write("k2", "z")
     assert honoured(there, "k2", cookie_header(cookie(fresh))) is True, "control: another session is not affected"
+
+
+@pytest.mark.parametrize("unusable", ["record", "cookie", "token"])
+def test_a_read_with_a_token_and_a_cookie_follows_one_if_the_other_is_unusable(cluster: Cluster, unusable: str) -> None:
+    here, there = cluster.run("serve", "ap", "db_g1"), cluster.run("serve", "ap", "db_g2")
+    written = here.write("k", "mine")
+    headers = cookie_header(cookie(written)) | {"X-Session-Token": written.headers["X-Session-Token"]}
+    if unusable == "record":
+        cluster.nodes["db_g1"].client().delete(*records(cluster, "db_g1"))
+    else:
+        headers["Cookie" if unusable == "cookie" else "X-Session-Token"] += "0"
+    answer = there.read("k", headers=headers).json
+    assert (answer.get("value"), answer["read_your_writes"]) == ("mine", False)
 
 
 def test_forged_unknown_and_expired_sessions_are_not_honoured(cluster: Cluster) -> None:

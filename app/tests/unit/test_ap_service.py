@@ -82,29 +82,37 @@ def test_an_unsent_write_is_always_retried_on_another_node() -> None:
     assert nodes.asked == ["a", "b", "c"], "the write never reached b, so it must be retried on c"
 
 
-def read_reply(node: str, own: int, **others: int) -> Answer:
+def read_reply(node: str, own: int, written_ms: int = 1, kind: bytes = b"v", **others: int) -> Answer:
     """A read reply whose value is the node's name. ``own`` and ``others`` are the sequence numbers it has applied."""
     peers = [p for o, n in others.items() for p in (o.encode(), f"inc-{o} {n} 5".encode())]
-    return Answer([VERSION.encode(), b"v", node.encode(), b"5", str(own).encode(), peers, b"0", b"", []])
+    version = f"00000001.{written_ms:012x}0000.b"
+    return Answer([version.encode(), kind, node.encode(), b"5", str(own).encode(), peers, b"0", b"", []])
 
 
 def read(session: Session, **results: Result) -> tuple[str | None, bool | None]:
     got = ApService(Nodes(**results), "a", 1.0, 1000, 500).read("k", session, True)  # type: ignore[arg-type]
-    return got.value.decode(), got.read_your_writes
+    return got.value and got.value.decode(), got.read_your_writes
 
 
-def test_a_session_read_never_switches_to_a_node_that_lacks_locally_visible_writes() -> None:
+@pytest.mark.parametrize("newest", NAMES)
+def test_a_session_read_returns_the_newest_version_if_no_node_has_all_of_its_writes(newest: str) -> None:
     written = Session({n: (f"inc-{n}", 1) for n in NAMES})
-    behind = {"a": read_reply("a", 1), "b": read_reply("b", 1, c=1), "c": read_reply("c", 1)}
-    assert read(written, **behind) == ("a", False), "b has more of the session's writes, but lacks a's"
-    assert read(written, **(behind | {"c": read_reply("c", 1, a=1)})) == ("c", False)
-    assert read(written, **(behind | {"c": read_reply("c", 1, a=1, b=1)})) == ("c", True)
+    behind = {"a": read_reply("a", 1), "b": read_reply("b", 1, c=1), "c": read_reply("c", 1, a=1)}
+    assert read(written, **(behind | {newest: read_reply(newest, 1, written_ms=2)})) == (newest, False)
+    assert read(written, **(behind | {newest: read_reply(newest, 1, written_ms=2, kind=b"d")})) == (None, False)
+
+
+def test_a_session_read_passes_over_origins_that_are_behind_or_down() -> None:
+    written = Session({n: (f"inc-{n}", 1) for n in NAMES})
+    for b in (read_reply("b", 1, c=1), LOST):
+        assert read(written, a=read_reply("a", 1), b=b, c=read_reply("c", 1, a=1, b=1)) == ("c", True)
 
 
 def test_a_session_that_wrote_to_a_lost_incarnation_still_reads_its_newer_writes() -> None:
     ended = Session({"a": ("before", 9), "b": ("inc-b", 1)}, frozenset({"b"}))
-    assert read(ended, a=read_reply("a", 1), b=read_reply("b", 1)) == ("b", False)
-    assert read(ended, a=read_reply("a", 1, b=1), b=read_reply("b", 1)) == ("a", False)
+    origin = read_reply("b", 1, written_ms=2)
+    assert read(ended, a=read_reply("a", 1), b=origin) == ("b", False)
+    assert read(ended, a=read_reply("a", 1, written_ms=2, b=1), b=origin) == ("a", False)
 
 
 def test_a_read_returns_to_its_first_node_if_that_resumes_and_the_second_stalls() -> None:

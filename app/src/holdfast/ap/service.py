@@ -140,7 +140,8 @@ class ApService:
         """Read a value and its staleness.
 
         ``session_known`` is False if the client sent an invalid token or cookie. ``identity`` names a session record,
-        which is merged with ``session``. Raises Unavailable or Fenced, or NoRoom if ``admit`` refuses a reply.
+        which is merged with ``session``. If only one of the two is usable, the read still looks for its writes.
+        Raises Unavailable or Fenced, or NoRoom if ``admit`` refuses a reply.
         """
         deadline = time.monotonic() + self._timeout
         reply = self._read_first(key, deadline, admit, identity)
@@ -150,10 +151,10 @@ class ApService:
             prolonged = prolonged or (record is not None and record.prolonged)
             session_known = session_known and record is not None
             session = record.session.merged(session or Session()) if record is not None else session
+        if session is not None:
+            reply, honoured = self._await_session(key, session, reply, deadline, admit)
         if not session_known:
             honoured = False
-        elif session is not None:
-            reply, honoured = self._await_session(key, session, reply, deadline, admit)
         lag = worst(staleness(reply.node, self._nodes.guards.members(), reply.peers, reply.now_ms))
         self._remember(reply.version)
         found = kinds.is_value(reply.kind)
@@ -288,7 +289,7 @@ class ApService:
         """Try to provide read-your-writes: wait briefly for replication, then read from the writes' origins.
 
         Returns the reply and whether it covers the session. Writes under a dead incarnation make that False, but the
-        other writes are still awaited.
+        other writes are still awaited. If no node has all of them, the reply with the newest version is returned.
         """
         live, complete = replace(session, dead=frozenset()), not session.dead
         wait_until = min(time.monotonic() + self._timeout * SESSION_WAIT_SHARE, deadline)
@@ -304,12 +305,13 @@ class ApService:
                 break
             reply = retry
         for origin in sorted(missing & set(self._nodes.names) - {reply.node}):
-            remote = self._read_at(origin, key, self._detour(origin, deadline), admit) if origin in missing else None
-            # Use the origin's reply only if it covers every session write that the current reply covers, and more.
-            if isinstance(remote, _ReadReply) and (lacks := _missing(live, remote)) < missing:
-                reply, missing = remote, lacks
-                if not missing:
-                    return reply, complete
+            remote = self._read_at(origin, key, self._detour(origin, deadline), admit)
+            if not isinstance(remote, _ReadReply):
+                continue
+            if not _missing(live, remote):
+                return remote, complete
+            if remote.version > reply.version:
+                reply = remote
         return reply, False
 
     def _can_arrive(self, session: Session, missing: set[str]) -> bool:
