@@ -1,4 +1,4 @@
-"""Read-your-writes with cookies: moved, lost and forged sessions, version ordering, and secret key rotation."""
+"""Read-your-writes with cookies: moved, lost and forged sessions, version ordering, key rotation and upgrades."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.service.cluster import SECRET_KEY, App, Cluster, Reply
+from tests.support.service.cluster import SECRET_KEY, App, Cluster, Reply, release_options
 from tests.support.waiting import wait_for
 
 
@@ -210,3 +210,17 @@ def test_sessions_survive_a_secret_key_rotation_only_if_the_previous_key_is_kept
     renewed = apps["overlap"].write("k", "2", headers={"X-Session-Token": written.headers["X-Session-Token"]})
     assert honoured(apps["abrupt"], "k", {"X-Session-Token": renewed.headers["X-Session-Token"]}) is True
     assert honoured(old, "k", {"X-Session-Token": renewed.headers["X-Session-Token"]}) is False, "must use the new key"
+
+
+@pytest.mark.parametrize("change", ["upgrade", "rollback"])
+def test_sessions_carry_over_between_the_last_release_and_this_one(
+    cluster: Cluster, tmp_path: Path, change: str
+) -> None:
+    released = release_options(tmp_path)
+    before, after = (released, {}) if change == "upgrade" else ({}, released)
+    written = cluster.run("serve", "ap", "db_g1", **before).write("k", "mine")
+    reader = cluster.run("serve", "ap", "db_g2", **after)
+    assert reader.read("k").status == 404, "control: only the session leads to the node that has the write"
+    for headers in ({"X-Session-Token": written.headers["X-Session-Token"]}, cookie_header(cookie(written))):
+        answer = reader.read("k", headers=headers).json
+        assert (answer.get("value"), answer["read_your_writes"]) == ("mine", True), headers
