@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import shutil
 import time
+from pathlib import Path
 
 from app.tests.integration.ap_zones import HOUR_MS, ZONES, contents, converged, far_ahead, parked, start
+from app.tests.integration.repairs import repair
 from tests.support.service.cluster import Cluster
 from tests.support.waiting import wait_for
 
@@ -60,6 +63,23 @@ def test_an_entry_that_its_origin_lost_is_restamped_from_a_parked_copy(cluster: 
     assert code == 0, lines
     wait_for("back", lambda: [a.read("lost").json.get("value") for a in apps] == ["only elsewhere"] * 3)
     assert reader.hlen("holdfast:parked") == 0
+
+
+def test_a_node_restored_from_a_snapshot_does_not_reuse_a_parked_version(cluster: Cluster, tmp_path: Path) -> None:
+    origin, snapshot = cluster.nodes["db_g1"], tmp_path / "snapshot"
+    origin.client().hset("holdfast:ap", "hlc", far_ahead(cluster))
+    shutil.copytree(origin.directory / "data", snapshot)
+    apps, _replicators = start(cluster)
+    before = apps[0].write("k", "before").json
+    wait_for("parked", lambda: all(cluster.nodes[z].client().hlen("holdfast:parked") == 1 for z in ZONES[1:]))
+    origin.kill()
+    origin.wipe()
+    shutil.copytree(snapshot, origin.directory / "data")
+    origin.start()
+    assert repair(cluster, "db_g1", "--suspect")[0] == 0
+    after = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5").write("k", "after").json
+    assert before["acks"] == after["acks"] == ["db_g1"]
+    assert after["version"] > before["version"]
 
 
 def test_restamp_is_refused_if_the_node_is_down_or_its_clock_cannot_be_checked(cluster: Cluster) -> None:

@@ -166,11 +166,12 @@ class ApNode:
         return version, m.sequence, m.incarnation
 
     def _mint(self, key: str, milliseconds: int, counter: int, replacing: str = "") -> str:
-        """Return the next version after the given hybrid logical clock time, skipping versions replaced by restamps."""
+        """Return the next version after the given hybrid logical clock time, skipping replaced and parked ones."""
         while True:
             milliseconds, counter = (milliseconds, counter + 1) if counter < MAX_COUNTER else (milliseconds + 1, 0)
             version = str(Version(self.epoch, milliseconds, counter, self.name))
-            if version != replacing and version not in self.memory.replaced.get(key, ()):
+            issued = version in self.memory.replaced.get(key, ()) or (version, key) in self.memory.parked
+            if version != replacing and not issued:
                 self.memory.hlc = (milliseconds, counter)
                 return version
 

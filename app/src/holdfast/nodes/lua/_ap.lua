@@ -41,6 +41,12 @@ local function names(list, version)
   return list ~= '' and string.find(' ' .. list .. ' ', ' ' .. version .. ' ', 1, true) ~= nil
 end
 
+-- Whether this node has already issued a future-dated version of the key (without 'ap:'), and must not mint it again.
+-- Either a restamp replaced it, or the node lost it with its data, and a repair brought it back as a parked entry.
+local function was_issued(key, version, replaced)
+  return names(replaced, version) or redis.call('HGET', 'holdfast:parked', version .. '|' .. key) ~= false
+end
+
 -- Add the versions in `more` to the key's rep field, currently `held`, and delete their parked entries. Returns the new
 -- list.
 local function note_replaced(key, held, more, parked_key)

@@ -30,7 +30,7 @@ for i = 1, tonumber(ARGV[8]) do
     counter = counter + 1
     if counter > 65535 then ms, counter = ms + 1, 0 end
     version = string.format('%08x.%012x%04x.%s', tonumber(ARGV[3]), ms, counter, ARGV[2])
-  until version ~= future and not names(held[4] or '', version)
+  until version ~= future and not was_issued(key, version, held[4] or '')
   -- The key may have been given a later future-dated version since the caller read it. Replace that one too.
   local gone = future
   if held[1] and held[1] ~= future and older(version, held[1]) then gone = future .. ' ' .. held[1] end

@@ -36,8 +36,7 @@ repeat
   hlc = string.format('%012x%04x', ms, counter)
   version = epoch .. '.' .. hlc .. '.' .. ARGV[2]
   counter = counter + 1
-  -- The clock eventually reaches the versions that a restamp replaced. Never mint one of those again.
-until not names(replaced, version)
+until not was_issued(ARGV[9], version, replaced)
 -- The stored value has a higher region epoch than this node's guard, so the node is outdated. Refuse as a guard would.
 if prev ~= '' and older(version, prev) then return {'GUARD', unpack(guard_fields())} end
 local seq = string.format('%d', (tonumber(st[2]) or 0) + 1)
