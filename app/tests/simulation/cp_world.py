@@ -233,10 +233,18 @@ class CpWorld:
             self.events.at(self.random.uniform(15, 50), self._keep_disk)
 
     def _may_lose_disk(self) -> list[SimNode]:
-        """The voters that can lose their disk without costing the quorum."""
-        not_voting = self.operator.not_voting()
+        """The voters that can lose their disk without costing the quorum.
+
+        A raise of the membership epoch may be about to exclude the voters that it has not reached, so those cannot
+        make up for the loss of one that it has.
+        """
+        not_voting, quorum = self.operator.not_voting(), len(self.names) // 2 + 1
         members = [n for n in self.nodes.values() if n.name not in not_voting]
-        return members if len(members) - 1 > len(self.names) // 2 else []
+        if len(members) <= quorum:
+            return []
+        epoch = max(n.guard.membership_epoch for n in members)
+        behind = [n for n in members if n.guard.membership_epoch < epoch]
+        return members if len(members) - len(behind) > quorum else behind
 
     def _lose_disk(self) -> None:
         """Destroy a voter's data: by FLUSHALL with connections open, by restoring an old disk, or by wiping it."""
